@@ -6,8 +6,8 @@ use http::header::HeaderValue;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::ParamType::Text;
-use tessera_api_http::describe::{Content, Doc, bare, optional};
+use tessera_api_http::endpoint_doc::ParamType::Text;
+use tessera_api_http::endpoint_doc::{Content, Doc, bare, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, VERSION_NUMBER};
 

@@ -7,7 +7,7 @@ mod store;
 use http::header::HeaderValue;
 use prometheus::TextEncoder;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc};
+use tessera_api_http::endpoint_doc::{Content, Doc};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 

@@ -6,8 +6,8 @@ use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Param, ParamLocation, ParamType, RequestClass, bare};
 use tessera_api_http::endpoint::{Access, Methods};
+use tessera_api_http::endpoint_doc::{Content, Doc, Param, ParamLocation, ParamType, RequestClass, bare};
 use tessera_api_http::error::Failure;
 use tessera_api_http::rate_limit;
 use tessera_api_http::reply::{self, Reply};
@@ -87,7 +87,7 @@ fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -
         "parameters": parameters(route, method),
         "responses": responses(route, generator),
     });
-    let needed = route.access.right().map(|right| format!("Requires the `{right}` permission."));
+    let needed = route.access.permission().map(|right| format!("Requires the `{right}` permission."));
     let description: Vec<&str> =
         [route.doc.notes].into_iter().filter(|notes| !notes.is_empty()).chain(needed.as_deref()).collect();
     if !description.is_empty() {
@@ -310,7 +310,7 @@ fn failure() -> Value {
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::describe::{optional, path_param, required, value};
+    use tessera_api_http::endpoint_doc::{optional, path_param, required, value};
     use tessera_core::decide::rights::Right;
     use tessera_core::policy::catalogue::cluster;
 

@@ -45,7 +45,7 @@ fn row(number: u64, at: tessera_core::time::UnixMillis) -> HistoryRow {
     })
 }
 
-async fn fill(node: &Node, rows: u64) {
+async fn populate(node: &Node, rows: u64) {
     let store = node.store();
     for first in (0..rows).step_by(1000) {
         let now = store.now();
@@ -95,7 +95,7 @@ async fn main() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let start = Instant::now();
-    fill(&node, rows).await;
+    populate(&node, rows).await;
     println!("{rows} rows written in {} s", start.elapsed().as_secs());
     let start = Instant::now();
     node.audit_log().await.unwrap().search(Query::default()).await.unwrap();

@@ -18,8 +18,8 @@ use tessera_core::policy::catalogue::authorization::{
 use tessera_core::policy::{Directory, Identity, PolicySet, Subject};
 use tessera_core::record::PolicyV1;
 use tessera_core::time::UnixMillis;
+use tessera_core::time_zone::WallTime;
 use tessera_core::user::{PolicyName, UserEntry};
-use tessera_core::zone::WallTime;
 
 const POLICIES: usize = 1000;
 
@@ -90,8 +90,8 @@ fn validate(set: &PolicySet, subject: &Subject<'_>) -> usize {
         found += usize::from(set.value(flag, subject, &mut EmptyDirectory).unwrap().is_some());
     }
     found += usize::from(set.value(&OTPPIN, subject, &mut EmptyDirectory).unwrap().is_some());
-    for present in [&AUTHORIZE, &PASSTHRU, &DETAIL_ON_SUCCESS, &DETAIL_ON_FAIL] {
-        found += usize::from(set.is_set(present.scope, present.name, subject, &mut EmptyDirectory).unwrap());
+    for action in [&AUTHORIZE, &PASSTHRU, &DETAIL_ON_SUCCESS, &DETAIL_ON_FAIL] {
+        found += usize::from(set.is_set(action.scope, action.name, subject, &mut EmptyDirectory).unwrap());
     }
     found
 }

@@ -43,7 +43,7 @@ const BATCH: usize = 1000;
 const REPEATS: usize = 200;
 
 /// Typical queries from the admin UI and from scripts.
-const PAGES: [(&str, &str); 6] = [
+const QUERIES: [(&str, &str); 6] = [
     ("by description, text", "filter=spare&page=1&pagesize=50"),
     (
         "by serial, realm and text",
@@ -102,7 +102,7 @@ async fn value(reply: Response<Body>) -> Value {
 }
 
 /// Creates the users and their realm, and gives them copies of one enrolled token.
-async fn fill(dir: &Path, node: &Node, admin: &Admin, tokens: usize) {
+async fn populate(dir: &Path, node: &Node, admin: &Admin, tokens: usize) {
     let mut passwd = String::new();
     for user in 0..USERS {
         writeln!(passwd, "user{user}:x:{user}:100:User {user},,,,user{user}@example.com:/:/bin/sh").unwrap();
@@ -186,9 +186,9 @@ fn main() {
         let node = &nodes[usize::try_from(leader).unwrap() - 1];
         let api = Api { node: node.clone(), settings: ApiSettings::default() };
         let admin = Admin::login(router(api).unwrap()).await;
-        fill(dir.path(), node, &admin, tokens).await;
+        populate(dir.path(), node, &admin, tokens).await;
         println!("{tokens} tokens of {USERS} users, {REPEATS} requests each, sent sequentially");
-        for (name, query) in PAGES {
+        for (name, query) in QUERIES {
             measure(&admin, name, query).await;
         }
         for node in &nodes {

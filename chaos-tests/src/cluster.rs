@@ -4,7 +4,7 @@
 //! proxies in [`crate::network`]. A killed node restarts with the same configuration file. Dropping the [`Cluster`]
 //! stops all nodes. Set `TESSERA_CHAOS_KEEP=<directory>` to keep a copy of the data and logs.
 
-mod control;
+mod process_control;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,11 +17,11 @@ use anyhow::{Context as _, Result};
 use futures::future::join_all;
 use tempfile::TempDir;
 
-use crate::disk::SmallDisk;
 use crate::environment::{self, SeededRng};
 use crate::history::History;
 use crate::layout::{ADMIN, ADMIN_PASSWORD, Layout, NodeLayout};
 use crate::network::Network;
+use crate::small_disk::SmallDisk;
 use crate::test_client::TestClient;
 use crate::wait;
 
@@ -33,7 +33,7 @@ pub const COUNT_WINDOW: u64 = 50;
 
 #[derive(Debug, Clone, Default)]
 pub struct Options {
-    /// Initial lines of every node's fault file (`raft/src/fault.rs`).
+    /// Initial lines of every node's fault file (`raft/src/fault_injection.rs`).
     pub faults: Vec<String>,
     /// Puts the last node on a small disk, if the harness is allowed to mount one.
     pub small_disk: bool,
@@ -69,7 +69,7 @@ pub struct Cluster {
     layout: Layout,
     options: Options,
     /// The format level that nodes started from now on claim to support.
-    level: Option<i64>,
+    format_level: Option<i64>,
     zones: BTreeMap<u64, String>,
     // Declared last so that it is dropped after the processes and disks.
     directory: TempDir,
@@ -107,7 +107,7 @@ impl Cluster {
             observers,
             layout,
             options,
-            level,
+            format_level: level,
             zones: BTreeMap::new(),
             directory,
         };
@@ -123,7 +123,7 @@ impl Cluster {
 
     /// Simulates an upgrade: nodes started from now on support this format level.
     pub fn upgrade_to(&mut self, level: i64) {
-        self.level = Some(level);
+        self.format_level = Some(level);
     }
 
     /// Sets the binary for all nodes and commands started after this call.
@@ -169,7 +169,7 @@ impl Cluster {
     }
 
     /// Returns the ID of the node on the small disk, if any.
-    pub fn with_small_disk(&self) -> Option<u64> {
+    pub fn small_disk_node(&self) -> Option<u64> {
         self.nodes.iter().find(|(_, node)| node.disk.is_some()).map(|(id, _)| *id)
     }
 
@@ -209,14 +209,14 @@ impl Cluster {
     /// Returns a logged-in client that uses the given nodes.
     pub async fn client_for(&self, ids: &[u64]) -> Result<TestClient> {
         let urls: Result<Vec<String>> = ids.iter().map(|id| Ok(self.url(*id)?.to_owned())).collect();
-        self.logged_in(None, &urls?).await
+        self.logged_in_client(None, &urls?).await
     }
 
     /// Returns one logged-in client per node, ordered by node ID.
     pub async fn node_clients(&self) -> Result<Vec<TestClient>> {
         let mut node_clients = Vec::new();
         for (id, node) in &self.nodes {
-            node_clients.push(self.logged_in(Some(*id), std::slice::from_ref(&node.url)).await?);
+            node_clients.push(self.logged_in_client(Some(*id), std::slice::from_ref(&node.url)).await?);
         }
         Ok(node_clients)
     }
@@ -224,10 +224,10 @@ impl Cluster {
     /// Returns a logged-in client that uses all nodes.
     pub async fn cluster_client(&self) -> Result<TestClient> {
         let urls: Vec<String> = self.nodes.values().map(|node| node.url.clone()).collect();
-        self.logged_in(None, &urls).await
+        self.logged_in_client(None, &urls).await
     }
 
-    async fn logged_in(&self, node: Option<u64>, urls: &[String]) -> Result<TestClient> {
+    async fn logged_in_client(&self, node: Option<u64>, urls: &[String]) -> Result<TestClient> {
         let client = TestClient::new(node, urls, self.history.clone())?;
         // A busy machine may keep the nodes from agreeing on a leader for a while.
         let login = || async { client.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };

@@ -19,7 +19,7 @@ use crate::wait;
 const RESPONSE_HOLD_TIME: Duration = Duration::from_millis(250);
 
 /// How long to wait for a node with a full disk to exit, which it does on its next write.
-const DISK_FULL_LIMIT: Duration = Duration::from_secs(3);
+const DISK_FULL_EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// 4 Mbit/s, in bytes per second.
 pub const LOW_BANDWIDTH: u32 = 500_000;
@@ -223,8 +223,8 @@ impl Roles {
     /// Determines the current roles. If there is no leader, a random node stands in for it.
     async fn find(cluster: &Cluster, rng: &mut SeededRng) -> Result<Self> {
         let ids = cluster.ids();
-        let known = cluster.current_leader().await;
-        let leader = known.or_else(|| rng.pick(&ids).copied()).context("there are no nodes")?;
+        let current_leader = cluster.current_leader().await;
+        let leader = current_leader.or_else(|| rng.pick(&ids).copied()).context("there are no nodes")?;
         let others: Vec<u64> = ids.into_iter().filter(|id| *id != leader).collect();
         let follower = rng.pick(&others).copied().context("there is only one node")?;
         Ok(Self { leader, follower, others })
@@ -262,10 +262,10 @@ async fn disk_full(
     active_faults: &mut ActiveFaults,
     follower: u64,
 ) -> Result<()> {
-    let real = cluster.with_small_disk().filter(|_| rng.between(0, 2) > 0);
+    let real = cluster.small_disk_node().filter(|_| rng.between(0, 2) > 0);
     let node = real.unwrap_or(follower);
     active_faults.fill_disk(cluster, node, real.is_some())?;
-    cluster.exits_within(node, DISK_FULL_LIMIT).await?;
+    cluster.exits_within(node, DISK_FULL_EXIT_TIMEOUT).await?;
     Ok(())
 }
 

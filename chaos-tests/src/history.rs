@@ -118,7 +118,7 @@ pub struct TokenRead {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct QuorumChange {
     pub from: Duration,
-    pub exists: bool,
+    pub has_quorum: bool,
 }
 
 /// A period during which a process was down or frozen.
@@ -174,8 +174,8 @@ impl Record {
 
     /// Returns the highest latency of a successful login since `from`.
     pub fn slowest_login(&self, from: Duration) -> Duration {
-        let waited = self.accepted_from(from).map(|attempt| attempt.ended.saturating_sub(attempt.started));
-        waited.max().unwrap_or_default()
+        let latencies = self.accepted_from(from).map(|attempt| attempt.ended.saturating_sub(attempt.started));
+        latencies.max().unwrap_or_default()
     }
 
     fn accepted_from(&self, from: Duration) -> impl Iterator<Item = &Attempt> {
@@ -223,9 +223,9 @@ impl History {
     /// Records whether the cluster currently has a quorum.
     pub fn set_quorum(&self, exists: bool) {
         let from = self.now();
-        let majorities = &mut self.lock().quorum_changes;
-        if majorities.last().is_none_or(|last| last.exists != exists) {
-            majorities.push(QuorumChange { from, exists });
+        let changes = &mut self.lock().quorum_changes;
+        if changes.last().is_none_or(|last| last.has_quorum != exists) {
+            changes.push(QuorumChange { from, has_quorum: exists });
         }
     }
 

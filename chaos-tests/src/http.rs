@@ -38,12 +38,12 @@ async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Response>
     stream.write_all(message.as_bytes()).await.context("the connection broke while sending")?;
     let mut bytes = Vec::new();
     stream.read_to_end(&mut bytes).await.context("failed to read the response")?;
-    let (status, body) = split(&bytes)?;
+    let (status, body) = parse_response(&bytes)?;
     Ok(Response { status, body, elapsed: started.elapsed() })
 }
 
 /// Splits a response into status and body. Chunked bodies are not decoded, as tests only check whether a body exists.
-fn split(bytes: &[u8]) -> Result<(u16, Vec<u8>)> {
+fn parse_response(bytes: &[u8]) -> Result<(u16, Vec<u8>)> {
     let end = bytes
         .windows(4)
         .position(|four| four == b"\r\n\r\n")
@@ -62,9 +62,9 @@ mod tests {
     #[test]
     fn splits_status_and_body() {
         let empty = b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n";
-        assert_eq!(split(empty).unwrap(), (503, Vec::new()));
-        assert_eq!(split(b"HTTP/1.1 200 OK\r\n\r\nready\n").unwrap(), (200, b"ready\n".to_vec()));
-        assert!(split(b"HTTP/1.1 200 OK\r\n").is_err());
-        assert!(split(b"no\r\n\r\n").is_err());
+        assert_eq!(parse_response(empty).unwrap(), (503, Vec::new()));
+        assert_eq!(parse_response(b"HTTP/1.1 200 OK\r\n\r\nready\n").unwrap(), (200, b"ready\n".to_vec()));
+        assert!(parse_response(b"HTTP/1.1 200 OK\r\n").is_err());
+        assert!(parse_response(b"no\r\n\r\n").is_err());
     }
 }

@@ -28,7 +28,7 @@ pub struct NodeLayout {
     pub config: PathBuf,
     /// Log, snapshots and history.
     pub data_dir: PathBuf,
-    /// The fault switch file (`raft/src/fault.rs`).
+    /// The fault switch file (`raft/src/fault_injection.rs`).
     pub faults: PathBuf,
     /// Captured stdout and stderr.
     pub log: PathBuf,

@@ -20,21 +20,21 @@
 #![forbid(unsafe_code)]
 
 pub mod cluster;
-pub mod disk;
 pub mod environment;
 pub mod fault;
 pub mod history;
 pub mod http;
 pub mod invariant;
 pub mod layout;
-pub mod linearizability;
+pub mod linearizability_checker;
 pub mod load;
 pub mod network;
 pub mod operator;
 pub mod oracle;
-pub mod phone;
 pub mod process;
+pub mod push_app;
 pub mod scenario;
+pub mod small_disk;
 pub mod sms_gateway;
 pub mod test_client;
 pub mod wait;

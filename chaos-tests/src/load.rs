@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use crate::environment::SeededRng;
 use crate::history::{Outcome, Record, SentOtp};
 use crate::oracle::{self, Token, TokenKind};
-use crate::phone::Phone;
+use crate::push_app::Phone;
 use crate::test_client::TestClient;
 use crate::wait;
 
@@ -92,8 +92,8 @@ pub async fn replay_otps(
     let requests: Vec<(&Token, u64, &TestClient)> = tokens
         .iter()
         .flat_map(|token| {
-            let of_token = sent.range((token.serial.as_str(), 0)..=(token.serial.as_str(), u64::MAX));
-            of_token.rev().take(last).map(move |(_, counter)| (token, *counter))
+            let otps = sent.range((token.serial.as_str(), 0)..=(token.serial.as_str(), u64::MAX));
+            otps.rev().take(last).map(move |(_, counter)| (token, *counter))
         })
         .filter_map(|(token, counter)| Some((token, counter, rng.pick(node_clients)?)))
         .collect();
@@ -109,13 +109,13 @@ pub async fn replay_otps(
 pub struct Load {
     stop: Arc<AtomicBool>,
     workers: JoinSet<()>,
-    done: Arc<AtomicUsize>,
+    completed: Arc<AtomicUsize>,
 }
 
 impl Load {
     /// Spawns a worker that keeps logging in with fresh OTPs, round-robin across the nodes.
     pub fn logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let mut round_robin = node_clients.iter().cycle();
             let mut users: Vec<(Token, u64)> = tokens.into_iter().map(|token| (token, 0)).collect();
@@ -136,7 +136,7 @@ impl Load {
 
     /// Like [`Load::logins`], but each login is repeated under its `Idempotency-Key` until it is answered.
     pub fn retrying_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let mut round_robin = node_clients.iter().cycle();
             for counter in 0.. {
@@ -154,7 +154,7 @@ impl Load {
 
     /// Spawns a worker that cycles through the tokens and sends each OTP to all nodes concurrently.
     pub fn simultaneous_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             for counter in 0.. {
                 for token in &tokens {
@@ -170,7 +170,7 @@ impl Load {
 
     /// Spawns a worker that sends each token's current TOTP to all nodes concurrently, repeating it before it expires.
     pub fn simultaneous_totp_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             for token in tokens.iter().cycle() {
                 if stop.load(Ordering::Relaxed) {
@@ -186,7 +186,7 @@ impl Load {
     /// Spawns a worker that starts push logins and confirms every other one. The confirmation and the final request
     /// each go to all nodes concurrently.
     pub fn push_logins(&mut self, phone: Phone, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             for (number, client) in node_clients.iter().cycle().enumerate() {
                 if stop.load(Ordering::Relaxed) {
@@ -216,7 +216,7 @@ impl Load {
 
     /// Spawns a worker that keeps reading tokens, round-robin across the nodes.
     pub fn token_reads(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let mut round_robin = node_clients.iter().cycle();
             for token in tokens.iter().cycle() {
@@ -234,7 +234,7 @@ impl Load {
 
     /// Spawns a worker that sends only wrong OTPs.
     pub fn guesses(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let wrong: Vec<(Token, String)> =
                 tokens.into_iter().map(|token| (token.clone(), token.wrong_otp(0))).collect();
@@ -252,7 +252,7 @@ impl Load {
 
     /// Spawns a worker that keeps enrolling new tokens.
     pub fn enrollments(&mut self, prefix: &str, seed: u64, node_clients: &[TestClient]) {
-        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         let prefix = prefix.to_owned();
         self.workers.spawn(async move {
             let mut rng = SeededRng::new(seed);
@@ -271,8 +271,8 @@ impl Load {
     }
 
     /// Returns the number of requests with an outcome (for enrollments: acknowledged ones).
-    pub fn done(&self) -> usize {
-        self.done.load(Ordering::Relaxed)
+    pub fn completed(&self) -> usize {
+        self.completed.load(Ordering::Relaxed)
     }
 
     /// Waits until every client has finished its current request.

@@ -28,16 +28,16 @@ use crate::environment::SeededRng;
 use crate::wait;
 
 /// Read buffer size in bytes.
-const CHUNK: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 
 /// Maximum number of chunks in transit. Beyond this the sender blocks, as on a real link.
-const IN_FLIGHT: usize = 64;
+const IN_FLIGHT_MAX: usize = 64;
 
 /// How long to wait when accepting a connection has failed.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// TCP's minimum retransmission timeout (`TCP_RTO_MIN` on Linux).
-const RETRANSMISSION: Duration = Duration::from_millis(200);
+const RETRANSMIT_DELAY: Duration = Duration::from_millis(200);
 
 /// The current state of a link, in one direction.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl State {
         self.links.get(&direction).copied().unwrap_or_default()
     }
 
-    fn reset(&self, direction: Direction) -> u64 {
+    fn reset_count(&self, direction: Direction) -> u64 {
         self.resets.get(&direction).copied().unwrap_or_default()
     }
 }
@@ -215,8 +215,8 @@ impl Proxy {
         let (outbound, inbound) = ((from, self.target), (self.target, from));
         let listening = self.listening;
         let mut state = self.state.subscribe();
-        let reset = state.borrow_and_update().reset(outbound);
-        let (outbound_state, answer) = (self.state.subscribe(), self.state.subscribe());
+        let reset = state.borrow_and_update().reset_count(outbound);
+        let (outbound_state, inbound_state) = (self.state.subscribe(), self.state.subscribe());
         let (mut one, mut other) = (SeededRng::new(rng.next_u64()), SeededRng::new(rng.next_u64()));
         async move {
             let Ok(outgoing) = TcpStream::connect(listening).await else { return };
@@ -225,12 +225,12 @@ impl Proxy {
             let (from_target, to_target) = outgoing.into_split();
             let both = futures::future::join(
                 relay(from_source, to_target, outbound, outbound_state, &mut one),
-                relay(from_target, to_source, inbound, answer, &mut other),
+                relay(from_target, to_source, inbound, inbound_state, &mut other),
             );
             tokio::select! {
                 _ = both => {}
                 // Dropping both halves closes the connections.
-                _ = state.wait_for(|state| state.reset(outbound) != reset) => {}
+                _ = state.wait_for(|state| state.reset_count(outbound) != reset) => {}
             }
         }
     }
@@ -246,7 +246,7 @@ async fn relay(
     state: watch::Receiver<State>,
     rng: &mut SeededRng,
 ) {
-    let (sender, receiver) = mpsc::channel(IN_FLIGHT);
+    let (sender, receiver) = mpsc::channel(IN_FLIGHT_MAX);
     let links = state.clone();
     futures::future::join(
         read(source, direction, links, rng, sender),
@@ -263,12 +263,12 @@ async fn read(
     sender: mpsc::Sender<Chunk>,
 ) {
     loop {
-        let mut bytes = vec![0; CHUNK];
+        let mut bytes = vec![0; CHUNK_BYTES];
         let length = source.read(&mut bytes).await.unwrap_or_default();
         bytes.truncate(length);
         let link = state.borrow().link(direction);
         let lost = link.loss_per_mille > rng.between(0, 999);
-        let due = Instant::now() + link.delay + if lost { RETRANSMISSION } else { Duration::ZERO };
+        let due = Instant::now() + link.delay + if lost { RETRANSMIT_DELAY } else { Duration::ZERO };
         let chunk = (length > 0).then_some(bytes);
         let ended = chunk.is_none();
         if sender.send((due, chunk)).await.is_err() || ended {
@@ -306,7 +306,7 @@ fn owner_of(peer: SocketAddr, local: SocketAddr, pids: &BTreeMap<u64, u32>) -> O
     let table = fs::read_to_string("/proc/net/tcp").ok()?;
     let inode = inode_of(&table, peer, local)?;
     let name = format!("socket:[{inode}]");
-    pids.iter().find(|(_, pid)| has_open(**pid, &name)).map(|(node, _)| *node)
+    pids.iter().find(|(_, pid)| has_open_file(**pid, &name)).map(|(node, _)| *node)
 }
 
 /// Looks for a connection in the table `/proc/net/tcp`.
@@ -325,7 +325,7 @@ fn hex_address(address: SocketAddr) -> Option<String> {
     Some(format!("{:08X}:{:04X}", u32::from_ne_bytes(ip.octets()), address.port()))
 }
 
-fn has_open(pid: u32, name: &str) -> bool {
+fn has_open_file(pid: u32, name: &str) -> bool {
     let files = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
     files.filter_map(|file| fs::read_link(file.path()).ok()).any(|target| target == Path::new(name))
 }
@@ -342,7 +342,7 @@ mod tests {
     }
 
     /// Sets up this process as node 1 and a proxied echo server as node 2.
-    async fn connected() -> (Network, SocketAddr) {
+    async fn proxied_echo_server() -> (Network, SocketAddr) {
         let echo = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let listening = echo.local_addr().unwrap();
         tokio::spawn(async move {
@@ -362,7 +362,7 @@ mod tests {
     #[test]
     fn a_cut_holds_bytes_back_until_it_heals() {
         block_on(async {
-            let (network, address) = connected().await;
+            let (network, address) = proxied_echo_server().await;
             let mut stream = TcpStream::connect(address).await?;
             assert!(echoes(&mut stream, b"one").await);
             // Cut only the return path, so that the request arrives but the echo does not.
@@ -383,7 +383,7 @@ mod tests {
     #[test]
     fn a_delay_is_added_in_each_direction() {
         block_on(async {
-            let (network, address) = connected().await;
+            let (network, address) = proxied_echo_server().await;
             let delay = Duration::from_millis(60);
             network.change(1, 2, |link| link.delay = delay);
             network.change(2, 1, |link| link.delay = delay);
@@ -399,7 +399,7 @@ mod tests {
     #[test]
     fn a_reset_breaks_connections_but_not_the_link() {
         block_on(async {
-            let (network, address) = connected().await;
+            let (network, address) = proxied_echo_server().await;
             let mut stream = TcpStream::connect(address).await?;
             assert!(echoes(&mut stream, b"one").await);
             network.reset(1, 2);

@@ -18,7 +18,7 @@ const UNIQUE_OTP_RANGE: u64 = 200;
 
 /// Distance below which an OTP must not recur: more than the look-ahead of a login ([`crate::cluster::COUNT_WINDOW`])
 /// and the twenty time steps searched for a TOTP.
-const DISTINCT_WITHIN: usize = 60;
+const REPEAT_DISTANCE: usize = 60;
 
 /// A wrong OTP must not match any counter within this distance of the expected one.
 const WRONG_OTP_DISTANCE: u64 = 2_000;
@@ -77,10 +77,10 @@ impl Token {
     /// Returns digits that are not a valid OTP for any counter close to `near`.
     pub fn wrong_otp(&self, near: u64) -> String {
         let first = near.saturating_sub(WRONG_OTP_DISTANCE);
-        let right: std::collections::BTreeSet<u32> = (first..near.saturating_add(WRONG_OTP_DISTANCE))
+        let valid_otps: std::collections::BTreeSet<u32> = (first..near.saturating_add(WRONG_OTP_DISTANCE))
             .map(|counter| hotp(&self.key, counter))
             .collect();
-        let wrong = (0..10_u32.pow(DIGITS)).find(|digits| !right.contains(digits)).unwrap_or_default();
+        let wrong = (0..10_u32.pow(DIGITS)).find(|digits| !valid_otps.contains(digits)).unwrap_or_default();
         format!("{wrong:0width$}", width = usize::try_from(DIGITS).unwrap_or(6))
     }
 }
@@ -101,7 +101,7 @@ fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
     values
         .iter()
         .enumerate()
-        .any(|(at, value)| values.iter().skip(at + 1).take(DISTINCT_WITHIN).any(|next| next == value))
+        .any(|(at, value)| values.iter().skip(at + 1).take(REPEAT_DISTANCE).any(|next| next == value))
 }
 
 /// Computes an HOTP value (RFC 4226 section 5.3).

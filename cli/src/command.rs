@@ -13,7 +13,7 @@ mod doctor;
 mod help;
 mod key;
 mod login;
-mod manual;
+mod man_pages;
 mod monitor;
 mod not_found;
 mod policy;
@@ -25,8 +25,8 @@ mod report;
 mod resolver;
 mod server;
 mod session_file;
+mod subscription;
 mod suggested_values;
-mod support;
 mod timestamp;
 mod token;
 mod token_search;
@@ -111,15 +111,15 @@ enum Command {
     Config(config::Config),
     /// Show or install a LinOTP subscription file.
     #[command(subcommand)]
-    Support(support::Support),
+    Support(subscription::Support),
     /// Print a shell completion script.
     Completion(completion::Completion),
     /// Generate man pages for all commands.
-    Manual(manual::Manual),
+    Manual(man_pages::Manual),
 }
 
 /// Parses the command line. Exits the process on `--help` and on usage errors.
-pub(crate) fn read() -> Cli {
+pub(crate) fn parse_args() -> Cli {
     let matches = help::hide_global_options(Cli::command()).get_matches();
     Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }
@@ -151,7 +151,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Provider(provider) => connection.run(provider, provider::Provider::run),
         Command::User(user) => connection.run(user, user::User::run),
         Command::Config(config) => connection.run(config, config::Config::run),
-        Command::Support(support) => connection.run(support, support::Support::run),
+        Command::Support(support) => connection.run(support, subscription::Support::run),
     }
 }
 
@@ -198,14 +198,14 @@ mod tests {
     }
 
     #[track_caller]
-    fn accepted(line: &str) {
+    fn assert_parses(line: &str) {
         if let Err(error) = Cli::try_parse_from(line.split(' ')) {
             panic!("{line}: {error}");
         }
     }
 
     /// Every command in docs/cli.md.
-    const DOCUMENTED: &[&str] = &[
+    const DOCUMENTED_COMMANDS: &[&str] = &[
         "tessera server --config node.toml --check-config",
         "tessera dev --nodes 3 --data-dir /tmp/x --http-port 7480 --cluster-port 7580 --admin-password p --no-demo",
         "tessera cluster status --url http://a --url http://b --json",
@@ -301,14 +301,14 @@ mod tests {
     ];
 
     #[test]
-    fn documented_command_lines_are_understood() {
-        for line in DOCUMENTED {
-            accepted(line);
+    fn documented_commands_parse() {
+        for line in DOCUMENTED_COMMANDS {
+            assert_parses(line);
         }
     }
 
     #[test]
-    fn documented_command_lines_about_single_tokens_are_understood() {
+    fn documented_token_commands_parse() {
         for line in [
             "tessera token set OATH1 --description spare --fail-limit 5 --window 20",
             "tessera token set --owner alice --time-shift -30",
@@ -328,7 +328,7 @@ mod tests {
             "tessera support install subscription.pem",
             "tessera config security-module",
         ] {
-            accepted(line);
+            assert_parses(line);
         }
     }
 

@@ -4,7 +4,7 @@ use tessera_client::ClientError;
 
 /// The command succeeded.
 #[cfg(test)]
-pub(crate) const DONE: u8 = 0;
+pub(crate) const SUCCESS: u8 = 0;
 /// The server rejected the request, or the command failed for another reason.
 pub(crate) const FAILED: u8 = 1;
 /// The command line is invalid.
@@ -52,12 +52,12 @@ pub(crate) struct Interrupted;
 /// A verification command found a problem.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(crate) struct Failed(pub(crate) String);
+pub(crate) struct CheckFailed(pub(crate) String);
 
 /// A verification is incomplete because a node was unreachable.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(crate) struct Incomplete(pub(crate) String);
+pub(crate) struct CheckIncomplete(pub(crate) String);
 
 /// Maps an error to its exit code.
 pub(crate) fn code(error: &anyhow::Error) -> u8 {
@@ -70,7 +70,7 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
     if error.is::<Interrupted>() {
         return INTERRUPTED;
     }
-    if error.is::<Incomplete>() {
+    if error.is::<CheckIncomplete>() {
         return UNREACHABLE;
     }
     match error.downcast_ref::<ClientError>() {
@@ -122,8 +122,8 @@ mod tests {
     fn exit_codes_are_the_documented_ones() {
         let cases: [(anyhow::Error, u8); 10] = [
             (Interrupted.into(), INTERRUPTED),
-            (Failed("x".to_owned()).into(), FAILED),
-            (Incomplete("x".to_owned()).into(), UNREACHABLE),
+            (CheckFailed("x".to_owned()).into(), FAILED),
+            (CheckIncomplete("x".to_owned()).into(), UNREACHABLE),
             (UsageError("x".to_owned()).into(), USAGE),
             (NotLoggedIn(String::new()).into(), NOT_LOGGED_IN),
             (ClientError::NotAuthenticated { message: String::new() }.into(), NOT_LOGGED_IN),
@@ -140,7 +140,7 @@ mod tests {
         assert!(explain(&wrapped).starts_with("while connecting: "));
         assert!(explain(&anyhow::anyhow!("invalid peer certificate: UnknownIssuer")).ends_with(" --ca FILE"));
         for (code, word) in
-            [(DONE, "success"), (FAILED, "rejected"), (USAGE, "command line"), (UNREACHABLE, "reachable")]
+            [(SUCCESS, "success"), (FAILED, "rejected"), (USAGE, "command line"), (UNREACHABLE, "reachable")]
         {
             let line = HELP.lines().find(|line| line.trim_start().starts_with(&code.to_string())).unwrap();
             assert!(line.contains(word), "{line}");

@@ -15,7 +15,7 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    let cli = command::read();
+    let cli = command::parse_args();
     match command::run(cli) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -59,7 +59,7 @@ pub(crate) fn raw(text: &[u8]) {
 pub(crate) fn error(text: &str) {
     let lines: Vec<String> = text.trim_end().split('\n').map(|line| escaped(line.trim())).collect();
     let text = without_repeated_code(&lines.join("\n  "));
-    let _ = writeln!(std::io::stderr().lock(), "{}", wrapped_for_stderr(&format!("tessera: {text}")));
+    let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&format!("tessera: {text}")));
 }
 
 /// Returns true if standard error is a terminal.
@@ -85,33 +85,32 @@ pub(crate) fn bar(done: u64, total: u64) -> String {
 /// Prints a prompt to standard error, without a line break.
 pub(crate) fn question(text: &str) {
     let mut stream = std::io::stderr().lock();
-    let _ = write!(stream, "{}", wrapped_for_stderr(&escaped(text)));
+    let _ = write!(stream, "{}", wrap_for_stderr(&escaped(text)));
     let _ = stream.flush();
 }
 
 /// Prints an informational message to standard error.
 pub(crate) fn note(text: &str) {
-    let _ =
-        writeln!(std::io::stderr().lock(), "{}", wrapped_for_stderr(&without_repeated_code(&escaped(text))));
+    let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&without_repeated_code(&escaped(text))));
 }
 
 /// Removes the repeated code from server errors such as `error 1102: ERR1102: …`. JSON output keeps it.
 fn without_repeated_code(text: &str) -> String {
     const START: &str = "the server reported error ";
-    let once = |chunk| {
+    let strip_code = |chunk| {
         let split = str::split_once(chunk, ": ERR");
         split.filter(|(code, rest)| rest.starts_with(&format!("{code}: "))).map_or(chunk, |(_, rest)| rest)
     };
-    text.split(START).map(once).collect::<Vec<&str>>().join(START)
+    text.split(START).map(strip_code).collect::<Vec<&str>>().join(START)
 }
 
 /// Wraps a message for the terminal. Indented lines and long words stay whole, so that they can be copied.
-fn wrapped_for_stderr(text: &str) -> String {
+fn wrap_for_stderr(text: &str) -> String {
     let Some(width) = width(&std::io::stderr()) else { return text.to_owned() };
-    let is_complete =
+    let keep_intact =
         |line: &str| line.starts_with(' ') || line.split(' ').any(|word| word.chars().count() > width);
     let wrapped =
-        |line: &str| if is_complete(line) { vec![line.to_owned()] } else { table::wrap(line, width) };
+        |line: &str| if keep_intact(line) { vec![line.to_owned()] } else { table::wrap(line, width) };
     text.split('\n').flat_map(wrapped).collect::<Vec<_>>().join("\n")
 }
 
@@ -154,12 +153,12 @@ pub(crate) fn table_with_long_text(header: &[&str], rows: impl IntoIterator<Item
 fn lay_out(
     header: &[&str],
     rows: impl IntoIterator<Item = Vec<String>>,
-    fitted: fn(Table, usize) -> Vec<String>,
+    fit: fn(Table, usize) -> Vec<String>,
 ) -> Vec<String> {
     let escape_row = |row: Vec<String>| row.iter().map(|cell| escaped(cell)).collect();
     let table = Table::new(header, rows.into_iter().map(escape_row));
     match terminal_width() {
-        Some(width) => fitted(table, width),
+        Some(width) => fit(table, width),
         None => table.lines(),
     }
 }
@@ -204,7 +203,7 @@ mod tests {
 
     #[test]
     fn a_repeated_error_code_is_printed_once() {
-        for (text, read) in [
+        for (text, expected) in [
             (
                 "L1: the server reported error 1102: ERR1102: no token",
                 "L1: the server reported error 1102: no token",
@@ -213,7 +212,7 @@ mod tests {
             ("the server reported error 410: no right", "the server reported error 410: no right"),
             ("nothing", "nothing"),
         ] {
-            assert_eq!(without_repeated_code(text), read);
+            assert_eq!(without_repeated_code(text), expected);
         }
     }
 

@@ -75,7 +75,7 @@ impl Client {
     async fn send_login(&self, user: &str, parameters: &[(&str, &str)]) -> Result<Session, ClientError> {
         let path = "/admin/login";
         let raw = self.raw(path, parameters, Access::Public, reqwest::Method::POST).await?;
-        let reply = Reply::parse(path, &raw)?.checked()?;
+        let reply = Reply::parse(path, &raw)?.ensure_ok()?;
         if !reply.flag()? {
             let message =
                 reply.detail.as_ref().and_then(|detail| detail.get("message")).map(lenient::to_string);
@@ -155,13 +155,13 @@ impl Client {
     /// Sends a read-only request.
     pub(crate) async fn get(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
         let raw = self.raw(path, parameters, Access::Session, reqwest::Method::GET).await?;
-        Reply::parse(path, &raw)?.checked()
+        Reply::parse(path, &raw)?.ensure_ok()
     }
 
     /// Sends a request that changes state.
     pub(crate) async fn post(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
         let raw = self.raw(path, parameters, Access::Session, reqwest::Method::POST).await?;
-        Reply::parse(path, &raw)?.checked()
+        Reply::parse(path, &raw)?.ensure_ok()
     }
 
     /// Sends a request with an extended timeout, for calls that may make a resolver list all its users. Fails
@@ -180,7 +180,7 @@ impl Client {
         let (url, response) = self.transport.start_stream(&request).await?;
         let (status, headers) = (response.status().as_u16(), response.headers().clone());
         let body = read_body(&url, path, response).await?;
-        Reply::parse(path, &RawReply { url, status, headers, body })?.checked()
+        Reply::parse(path, &RawReply { url, status, headers, body })?.ensure_ok()
     }
 
     async fn raw(

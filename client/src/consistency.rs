@@ -133,5 +133,5 @@ impl Client {
 
 fn parse_value<T: DeserializeOwned>(path: &str, raw: &RawReply) -> Result<T, ClientError> {
     reply::check_status(raw)?;
-    Reply::parse(path, raw)?.checked()?.into_value()
+    Reply::parse(path, raw)?.ensure_ok()?.into_value()
 }

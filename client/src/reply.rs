@@ -32,17 +32,17 @@ pub(crate) struct Reply {
 
 #[derive(Deserialize)]
 struct Envelope {
-    result: Option<ResultMember>,
+    result: Option<ResultBody>,
     detail: Option<Value>,
 }
 
 #[derive(Deserialize)]
-struct ResultMember {
+struct ResultBody {
     #[serde(default, deserialize_with = "lenient::flag")]
     status: bool,
     #[serde(default)]
     value: Value,
-    error: Option<ErrorMember>,
+    error: Option<ErrorBody>,
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     queried: Option<i64>,
     #[serde(default, deserialize_with = "lenient::optional_integer")]
@@ -50,7 +50,7 @@ struct ResultMember {
 }
 
 #[derive(Deserialize)]
-struct ErrorMember {
+struct ErrorBody {
     #[serde(default, deserialize_with = "lenient::integer")]
     code: i64,
     #[serde(default, deserialize_with = "lenient::string")]
@@ -81,7 +81,7 @@ impl Reply {
     }
 
     /// Fails if the server reported failure without an error object.
-    pub(crate) fn checked(self) -> Result<Self, ClientError> {
+    pub(crate) fn ensure_ok(self) -> Result<Self, ClientError> {
         if self.processed { Ok(self) } else { Err(ClientError::Refused { path: self.path }) }
     }
 
@@ -140,7 +140,7 @@ pub(crate) fn any_json(path: &str, raw: &RawReply) -> Result<Value, ClientError>
     let value: Value =
         serde_json::from_slice(&raw.body).map_err(|_| ClientError::bad_reply(path, "invalid JSON"))?;
     if value.pointer("/result/status") == Some(&Value::Bool(false)) {
-        Reply::parse(path, raw)?.checked()?;
+        Reply::parse(path, raw)?.ensure_ok()?;
     }
     Ok(value)
 }

@@ -40,8 +40,8 @@ impl Client {
     /// (`/system/setupSecurityModule`).
     pub async fn security_module(&self) -> Result<(String, bool), ClientError> {
         let reply = self.post("/system/setupSecurityModule", &[]).await?;
-        let member = |name: &str| reply.value.get("setupSecurityModule")?.get(name);
-        match (member("activeSecurityModule"), member("connected")) {
+        let field = |name: &str| reply.value.get("setupSecurityModule")?.get(name);
+        match (field("activeSecurityModule"), field("connected")) {
             (Some(name), Some(connected)) => Ok((lenient::to_string(name), lenient::to_flag(connected))),
             _ => Err(reply.invalid("missing `setupSecurityModule`")),
         }

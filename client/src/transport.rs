@@ -353,7 +353,7 @@ pub(crate) async fn read_lines(
     if status != 200 || !content_type.starts_with(NDJSON) {
         let body = read_body(url, path, response).await?;
         let raw = RawReply { url: url.to_owned(), status, headers, body };
-        Reply::parse(path, &raw)?.checked()?;
+        Reply::parse(path, &raw)?.ensure_ok()?;
         return Err(ClientError::bad_reply(path, "expected line-delimited JSON"));
     }
     let mut buffer: Vec<u8> = Vec::new();

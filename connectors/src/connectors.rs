@@ -32,7 +32,7 @@ use crate::upstream::yubico::{YubicoError, YubicoServers};
 use crate::user_cache::{LookupKey, UserCache};
 
 /// The passwd resolver parameter that holds the file's content when it is stored in the cluster.
-const CONTENT: &str = "content";
+const CONTENT_PARAMETER: &str = "content";
 
 /// Limit on concurrent admin password hashes. Each needs 19 MiB of memory.
 const MAX_CONCURRENT_HASHES: usize = 4;
@@ -40,10 +40,10 @@ const MAX_CONCURRENT_HASHES: usize = 4;
 /// The node's connections to the outside world.
 pub struct Connectors {
     root_dir: PathBuf,
-    open: ResolverCache,
+    resolvers: ResolverCache,
     users: UserCache,
     backoff: Arc<Backoff>,
-    admin_hashes: Semaphore,
+    hash_permits: Semaphore,
     yubico: YubicoServers,
     forward: ForwardServers,
     messenger: Messenger,
@@ -69,10 +69,10 @@ impl Connectors {
     #[must_use]
     pub fn new(root_dir: PathBuf) -> Self {
         Self {
-            open: ResolverCache::default(),
+            resolvers: ResolverCache::default(),
             users: UserCache::default(),
             backoff: Arc::default(),
-            admin_hashes: Semaphore::new(MAX_CONCURRENT_HASHES),
+            hash_permits: Semaphore::new(MAX_CONCURRENT_HASHES),
             yubico: YubicoServers::default(),
             forward: ForwardServers::default(),
             messenger: Messenger::new(root_dir.clone(), None),
@@ -92,12 +92,12 @@ impl Connectors {
     /// Must be called within a tokio runtime.
     pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
         // Every login looks up its user. The future for the other questions is tens of kilobytes, so it is boxed.
-        let answered = if let Question::UserByLogin { resolver, login } = question {
+        let result = if let Question::UserByLogin { resolver, login } = question {
             self.user_by_login(resolver, login, keyring).await
         } else {
             self.answer_boxed(question, keyring).await
         };
-        answered.unwrap_or_else(|error| {
+        result.unwrap_or_else(|error| {
             if let ConnectorError::Resolver(failure) = &error {
                 return Answer::ResolverFailed(ResolverFailure::new(
                     failure.failure_cause().clone(),
@@ -121,10 +121,10 @@ impl Connectors {
     pub fn status(&self) -> ConnectorStatus {
         let now = Instant::now();
         let blocked = self.backoff.count(now)
-            + self.messenger.blocked(now)
-            + self.forward.count_down(now)
-            + self.yubico.count_down(now);
-        let mut files = self.open.fingerprints();
+            + self.messenger.blocked_count(now)
+            + self.forward.down_count(now)
+            + self.yubico.down_count(now);
+        let mut files = self.resolvers.fingerprints();
         files.sort_unstable();
         ConnectorStatus { blocked_servers: u64::try_from(blocked).unwrap_or(u64::MAX), files }
     }
@@ -262,7 +262,7 @@ impl Connectors {
         requested: &ResolverRef,
         keyring: &Keyring,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
-        match self.open.get(requested, Instant::now()) {
+        match self.resolvers.get(requested, Instant::now()) {
             Some(cached) => Ok(cached),
             None => Box::pin(self.open_once(requested, keyring)).await,
         }
@@ -273,12 +273,12 @@ impl Connectors {
         requested: &ResolverRef,
         keyring: &Keyring,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
-        let mut guard = self.open.lock_for_open(requested).await;
-        if let Some(cached) = self.open.get(requested, Instant::now()) {
+        let mut guard = self.resolvers.lock_for_open(requested).await;
+        if let Some(cached) = self.resolvers.get(requested, Instant::now()) {
             return Ok(cached);
         }
         let resolver = self.open(requested, keyring, false, &mut guard).await?;
-        self.open.put(requested, Arc::clone(&resolver), Instant::now());
+        self.resolvers.put(requested, Arc::clone(&resolver), Instant::now());
         Ok(resolver)
     }
 
@@ -293,8 +293,9 @@ impl Connectors {
         let name = requested.spec.resolver();
         let definition = Definition::new(name.as_str(), requested, keyring);
         Ok(match requested.definition.kind {
-            ResolverKind::Passwd if requested.definition.parameters.contains_key(CONTENT) => {
-                let content = definition.secret(CONTENT).map_err(|error| definition.misconfigured(error))?;
+            ResolverKind::Passwd if requested.definition.parameters.contains_key(CONTENT_PARAMETER) => {
+                let content =
+                    definition.secret(CONTENT_PARAMETER).map_err(|error| definition.misconfigured(error))?;
                 let name = name.to_string();
                 Arc::new(
                     pending
@@ -335,7 +336,7 @@ impl Connectors {
         T: Send + 'static,
         F: FnOnce() -> T + Send + 'static,
     {
-        let permit = self.admin_hashes.acquire().await?;
+        let permit = self.hash_permits.acquire().await?;
         let result = tokio::task::spawn_blocking(work).await?;
         drop(permit);
         Ok(result)

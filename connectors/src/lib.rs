@@ -18,9 +18,9 @@ mod message;
 pub mod password;
 pub mod resolver;
 mod resolver_cache;
-mod server_health;
 mod signing_key;
 mod subscription_signature;
+mod upstream_health;
 #[cfg(test)]
 #[path = "../tests/it"]
 #[allow(dead_code, clippy::wildcard_enum_match_arm, reason = "the integration tests use the rest of it")]

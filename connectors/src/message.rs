@@ -4,22 +4,22 @@
 //! reachable. There is one file per protocol.
 
 mod device;
-mod digest;
+mod digest_auth;
 mod http;
 mod mail;
+mod mail_template;
 mod mime;
 mod settings;
 mod smpp;
-mod template;
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use tessera_core::decide::messages::outbox::DELIVERY_SECONDS;
 use tessera_core::facts::ProviderTest;
-use tessera_core::message::class::ProviderClass;
-use tessera_core::message::route::{NextStep, Route, SendOutcome};
-use tessera_core::message::text::{Content, MessageBody, MessageValues};
+use tessera_core::message::failover::{Failover, NextStep, SendOutcome};
+use tessera_core::message::provider_class::ProviderClass;
+use tessera_core::message::template::{Content, MessageBody, MessageValues};
 use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::Channel;
 use tessera_core::secret::{Keyring, SecretText};
@@ -78,7 +78,7 @@ pub(crate) struct Messenger {
 
 impl Messenger {
     /// Returns the number of currently blocked providers.
-    pub(crate) fn blocked(&self, now: std::time::Instant) -> usize {
+    pub(crate) fn blocked_count(&self, now: std::time::Instant) -> usize {
         self.backoff.count(now)
     }
 
@@ -98,17 +98,21 @@ impl Messenger {
         keyring: &Keyring,
     ) -> Result<(), DeliveryError> {
         let deadline = Instant::now() + Duration::from_secs(DELIVERY_SECONDS);
-        let mut route = Route::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
+        let mut route =
+            Failover::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
         // Only SMS can have several providers. A sole provider is always tried.
-        let own = Backoff::default();
-        let backoff = if message.channel == Channel::Sms { &self.backoff } else { &own };
+        let unshared = Backoff::default();
+        let backoff = if message.channel == Channel::Sms { &self.backoff } else { &unshared };
         let mut next = backoff.with_state(now(), |state, now| route.begin(state, now));
-        let mut last = String::new();
+        let mut last_error = String::new();
         let mut left = u32::try_from(message.providers.len()).unwrap_or(u32::MAX).max(1);
         loop {
             // Only unavailable providers are reported to the route, so it ends only when none is left.
             let NextStep::Try(name) = next else {
-                return Err(DeliveryError::NoneReachable { channel: message.channel.name(), last });
+                return Err(DeliveryError::NoneReachable {
+                    channel: message.channel.name(),
+                    last: last_error,
+                });
             };
             let share = deadline.saturating_duration_since(Instant::now()) / left;
             left = left.saturating_sub(1).max(1);
@@ -128,7 +132,7 @@ impl Messenger {
                 Err(problem) => problem,
             };
             tracing::warn!(provider = %name, %problem, "message provider is unreachable");
-            last = format!(": {name}: {problem}");
+            last_error = format!(": {name}: {problem}");
             next = backoff.with_state(now(), |state, now| {
                 // A busy provider is skipped for this message only.
                 let mut scratch = state.clone();
@@ -230,7 +234,7 @@ impl Messenger {
                 http::push(settings, to, &message.content.transaction, values.otp).await
             }
             (class, MessageBody::Sms(text)) => {
-                let (to, text) = (settings.number(to), text.fill(values));
+                let (to, text) = (settings.format_number(to), text.fill(values));
                 self.send_sms(class, settings, &to, &text).await
             }
             _ => Err(refused("the provider does not support this message type")),
@@ -245,11 +249,11 @@ impl Messenger {
         text: &SecretText,
     ) -> Result<String, ProviderError> {
         let result = match class {
-            ProviderClass::HttpSms => return http::request(settings, to, text).await,
-            ProviderClass::RestSms => return http::rest(settings, to, text).await,
+            ProviderClass::HttpSms => return http::send_form(settings, to, text).await,
+            ProviderClass::RestSms => return http::send_json(settings, to, text).await,
             ProviderClass::SmtpSms => return mail::send_sms(settings, to, text).await,
             ProviderClass::SmppSms => smpp::submit(&self.smpp_sessions, settings, to, text).await,
-            ProviderClass::DeviceSms => device::run(settings, to, text).await,
+            ProviderClass::DeviceSms => device::send_with_gnokii(settings, to, text).await,
             ProviderClass::FileSms => device::write(settings, &self.root_dir, to, text).await,
             ProviderClass::SmtpEmail | ProviderClass::CustomVoice | ProviderClass::DefaultPush => {
                 Err(refused("the provider does not support SMS"))

@@ -4,8 +4,8 @@
 //! handled elsewhere. "Not found" and "wrong password" are ordinary results; an error always means that the resolver
 //! itself failed.
 
-mod cause;
 mod definition;
+mod failure_cause;
 mod hedge;
 mod ldap;
 mod managed;

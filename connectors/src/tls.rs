@@ -51,7 +51,7 @@ pub(crate) fn client_config_with_identity(
         ClientConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
     let roots = match trust {
         Trust::System => system_roots(),
-        Trust::Public => with_public(system_roots()),
+        Trust::Public => with_public_roots(system_roots()),
         Trust::Only(pem) => custom_roots(pem)?,
         Trust::Any => {
             let verifier = Arc::new(CustomVerifier(provider, CertificateCheck::AcceptAny));
@@ -67,7 +67,7 @@ pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<Cli
     config.enable_sni = false;
     let roots = match trust {
         Trust::System => system_roots(),
-        Trust::Public => with_public(system_roots()),
+        Trust::Public => with_public_roots(system_roots()),
         Trust::Only(pem) => custom_roots(pem)?,
         Trust::Any => return Ok(config),
     };
@@ -92,11 +92,11 @@ fn with_identity(
 fn system_roots() -> RootCertStore {
     let mut roots = RootCertStore::empty();
     let (usable, _) = roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if usable == 0 { with_public(roots) } else { roots }
+    if usable == 0 { with_public_roots(roots) } else { roots }
 }
 
 /// Adds Mozilla's roots, which are compiled in.
-fn with_public(mut roots: RootCertStore) -> RootCertStore {
+fn with_public_roots(mut roots: RootCertStore) -> RootCertStore {
     roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
     roots
 }
@@ -178,7 +178,7 @@ mod tests {
     #[test]
     fn public_roots_are_added_to_custom_roots() {
         let own = rcgen::generate_simple_self_signed(vec!["otp.example".to_owned()]).unwrap();
-        let roots = with_public(custom_roots(&own.cert.pem()).unwrap());
+        let roots = with_public_roots(custom_roots(&own.cert.pem()).unwrap());
         assert_eq!(roots.len(), 1 + webpki_roots::TLS_SERVER_ROOTS.len());
     }
 }

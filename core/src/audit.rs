@@ -1,11 +1,11 @@
 //! The audit log. Each request writes one row as part of its own transaction.
 
 pub mod reason;
-pub mod seal;
 pub mod search;
+pub mod signature;
 
 use crate::audit::reason::FailureReason;
-use crate::audit::seal::SealV1;
+use crate::audit::signature::SealV1;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 

@@ -10,7 +10,7 @@ use crate::time::UnixMillis;
 /// The base delay. The first backoff period is twice this value.
 const DELAY_SECONDS: u64 = 30;
 /// The delay stops growing after this many consecutive failures.
-const REPETITIONS_MAX: u32 = 8;
+const FAILURES_MAX: u32 = 8;
 
 /// Expired entries are evicted once the map reaches this size.
 const RESOURCES_MAX: usize = 4096;
@@ -51,7 +51,7 @@ impl Backoff {
     pub fn record_failure(&mut self, resource: &str, now: UnixMillis) -> UnixMillis {
         let repetitions = match self.failures.get(resource) {
             Some(failure) if now < failure.blocked_until => return failure.blocked_until,
-            Some(failure) => REPETITIONS_MAX.min(failure.repetitions + 1),
+            Some(failure) => FAILURES_MAX.min(failure.repetitions + 1),
             None => 0,
         };
         if self.failures.len() >= RESOURCES_MAX {
@@ -76,7 +76,7 @@ mod tests {
 
     /// Each failure is recorded as soon as the previous backoff period ends.
     #[test]
-    fn waits_grow_up_to_two_hours() {
+    fn delay_grows_up_to_two_hours() {
         let mut backoff = Backoff::default();
         let mut now = 1000;
         for seconds in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710, 7710] {

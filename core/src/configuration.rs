@@ -13,9 +13,9 @@ use crate::radius_client::RadiusClientEntry;
 use crate::record::{Channel, IndexKey, Key, ProviderV1, RealmV1, Record, ResolverV1};
 use crate::settings::Settings;
 use crate::state::StateRead;
+use crate::time_zone::Zone;
 use crate::txn::Revision;
 use crate::user::{ProviderName, RealmName, ResolverName, ResolverSpec};
-use crate::zone::Zone;
 
 /// Settings, realms, resolvers, policies, providers and RADIUS clients at one revision.
 #[derive(Clone, Debug, Default)]

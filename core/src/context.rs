@@ -93,7 +93,7 @@ impl Context<'_> {
     }
 
     /// Records that a login uses this token, so that failed attempts count against its owner.
-    pub fn note_login_with(&mut self, serial: &Serial) {
+    pub fn note_login_token(&mut self, serial: &Serial) {
         let subject = self.subject_of(serial);
         self.subjects.extend(subject);
     }
@@ -227,7 +227,7 @@ impl Answer {
         if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(expected)) }
     }
 
-    pub(crate) fn tested(&self) -> Result<Result<ResolverTest, ResolverFailure>, Defect> {
+    pub(crate) fn resolver_test(&self) -> Result<Result<ResolverTest, ResolverFailure>, Defect> {
         if let Self::ResolverTested(result) = self {
             return Ok(Ok(result.clone()));
         }

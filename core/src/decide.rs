@@ -13,8 +13,8 @@ mod fixtures;
 pub mod login;
 pub mod messages;
 pub mod pin;
-pub(crate) mod policies;
-pub mod rejected;
+pub(crate) mod policy_lookup;
+pub mod rejected_request;
 pub mod reports;
 pub mod rights;
 pub mod selfservice;
@@ -25,7 +25,7 @@ pub mod usage;
 pub mod users;
 
 use crate::context::{Context, Request};
-use crate::decide::admins::accounts::audit_name;
+use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -74,8 +74,8 @@ pub fn handler_for<R: Request>(
 ///
 /// # Errors
 /// Fails if the decision did not come from that handler.
-pub fn take_reply<R>(decided: Result<(), Refusal>, slot: Option<R>) -> Result<Result<R, Refusal>, Defect> {
-    match decided {
+pub fn take_reply<R>(result: Result<(), Refusal>, slot: Option<R>) -> Result<Result<R, Refusal>, Defect> {
+    match result {
         Ok(()) => slot.map(Ok).ok_or(Defect::NoReply),
         Err(refusal) => Ok(Err(refusal)),
     }
@@ -94,9 +94,9 @@ pub fn decide<R: Request>(
     match step {
         Step::Ask(questions) => Step::Ask(questions),
         Step::Defect(defect) => Step::Defect(defect),
-        Step::Done(Decision { reply, txn, commits, effects, subjects: about }) => take_reply(reply, slot)
+        Step::Done(Decision { reply, txn, commits, effects, subjects }) => take_reply(reply, slot)
             .map_or_else(Step::Defect, |reply| {
-                Step::Done(Decision { reply, txn, commits, effects, subjects: about })
+                Step::Done(Decision { reply, txn, commits, effects, subjects })
             }),
     }
 }
@@ -126,10 +126,10 @@ pub fn decide_dyn(
         concurrent_questions: Vec::new(),
     };
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
-    let decided = allowed.and_then(|()| handler(&mut cx));
-    let decided = decided.and_then(|()| check_sizes(&cx));
-    let decided = decided.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
-    let reply = match decided.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {
+    let result = allowed.and_then(|()| handler(&mut cx));
+    let result = result.and_then(|()| check_sizes(&cx));
+    let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
+    let reply = match result.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {
         Ok(()) => Ok(()),
         Err(Stop::Ask(question)) => {
             cx.concurrent_questions.push(question);
@@ -164,7 +164,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
         let txn = Txn { now: cx.facts.now, ..Txn::default() };
         return Decision { reply, txn, commits: false, effects: cx.effects, subjects: cx.subjects };
     }
-    let Context { mut view, facts, audit, rows, history, effects, subjects: about, .. } = cx;
+    let Context { mut view, facts, audit, rows, history, effects, subjects, .. } = cx;
     if view.writes_sealed() {
         // Conflict with a concurrent key rotation, so that no secret is ever encrypted with a retired key.
         view.read(&key_rotation::key_check());
@@ -178,7 +178,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
         txn: Txn { now: facts.now, expects, writes, history },
         commits: true,
         effects,
-        subjects: about,
+        subjects,
     }
 }
 

@@ -7,7 +7,7 @@ use sha2::Sha256;
 use zeroize::Zeroizing;
 
 use crate::message::ProviderRef;
-use crate::message::text::Content;
+use crate::message::template::Content;
 use crate::record::{Channel, ResolverV1};
 use crate::resolver_failure::ResolverFailure;
 use crate::secret::{Keyring, SecretText};

@@ -4,9 +4,9 @@
 //! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's. Labels and help are in English; the admin UI
 //! translates them by key.
 
-pub mod mask;
 pub mod provider;
 pub mod resolver;
+pub mod secret_masking;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldType {
@@ -87,7 +87,7 @@ impl Field {
         Self { presence: Presence::MayBeEmpty, ..self }
     }
 
-    const fn or(self, default: &'static str) -> Self {
+    const fn with_default(self, default: &'static str) -> Self {
         Self { presence: Presence::Optional(default), ..self }
     }
 
@@ -135,8 +135,8 @@ pub fn by_role(fields: &'static [Field], role: Role) -> Option<&'static Field> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fields::mask::is_secret;
-    use crate::message::class::ProviderClass;
+    use crate::fields::secret_masking::is_secret;
+    use crate::message::provider_class::ProviderClass;
     use crate::record::ResolverKind;
 
     #[test]

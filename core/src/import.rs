@@ -4,6 +4,7 @@
 //! panic, and error messages never contain a seed.
 
 pub mod assignments;
+pub(crate) mod csv_reader;
 pub mod detect;
 pub mod device;
 pub mod dpw;
@@ -11,12 +12,11 @@ pub mod etoken;
 pub mod format;
 pub(crate) mod normalize;
 pub mod oath_csv;
-pub mod owners;
+pub mod owner_mode;
 mod problem;
 pub mod pskc;
 pub mod safenet;
-pub(crate) mod table;
-mod xml;
+mod xml_reader;
 pub mod yubikey_csv;
 
 use std::borrow::Cow;
@@ -102,8 +102,8 @@ impl ImportError {
 impl ParsedTokens {
     /// Preallocates one row per non-empty line, because growing the vector would double the memory use.
     fn with_capacity_for(text: &str) -> Self {
-        let filled = lines(text).map_while(Result::ok).filter(|(_, line)| !line.trim().is_empty());
-        Self { rows: Vec::with_capacity(filled.take(TOKENS_MAX).count()), ..Self::default() }
+        let non_empty = lines(text).map_while(Result::ok).filter(|(_, line)| !line.trim().is_empty());
+        Self { rows: Vec::with_capacity(non_empty.take(TOKENS_MAX).count()), ..Self::default() }
     }
 
     fn add(&mut self, row: Row) -> Result<(), ImportError> {
@@ -130,7 +130,7 @@ impl ParsedTokens {
     }
 
     /// Returns a row's line number and cells, or records the error if the row is malformed.
-    fn cells<'t>(&mut self, (line_number, cells): table::Row<'t>) -> Option<(usize, Vec<Cow<'t, str>>)> {
+    fn cells<'t>(&mut self, (line_number, cells): csv_reader::Row<'t>) -> Option<(usize, Vec<Cow<'t, str>>)> {
         cells.map_err(|problem| self.fail(problem)).ok().map(|cells| (line_number, cells))
     }
 

@@ -111,7 +111,7 @@ impl License {
             Some(Some(_)) | None => {}
         }
         let volume = self.volume()?;
-        let used = used(state, volume);
+        let used = count_usage(state, volume);
         let (max, unit) = match volume {
             Volume::Tokens(max) => (max, "active tokens"),
             Volume::Users(max) => (max, "users with active tokens"),
@@ -160,7 +160,7 @@ fn last_day(text: &str, installed: UnixMillis) -> Option<Option<u64>> {
 
 /// Counts the tokens or users that `volume` applies to.
 #[must_use]
-pub fn used(state: &dyn StateRead, volume: Volume) -> u64 {
+pub fn count_usage(state: &dyn StateRead, volume: Volume) -> u64 {
     let mut tokens = 0;
     let mut users: BTreeSet<OwnerHead<'_>> = BTreeSet::new();
     state.tokens("", &mut |_, _, token, _| {
@@ -195,7 +195,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn files_are_read() {
+    fn parses_license_file() {
         let license = License::parse(&file("token-num=5\nexpire=never")).unwrap();
         assert_eq!(license.signature, [0, 1, 2, 3, 4]);
         assert_eq!((license.get("licensee"), license.volume()), (Some("c"), Some(Volume::Tokens(5))));

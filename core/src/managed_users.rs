@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::csv;
+use crate::import::csv_reader;
 use crate::import::normalize::is_rounded;
-use crate::import::table;
 
 /// The resolver parameter that holds the users.
 pub const USERS: &str = "Users";
@@ -127,7 +127,7 @@ const COLUMN_ALIASES: [(&str, &[&str]); 8] = [
 type Columns = BTreeMap<String, usize>;
 
 /// Maximum number of title rows before the header.
-const TITLES_MAX: usize = 5;
+const TITLE_ROWS_MAX: usize = 5;
 
 impl Default for UserFileFormat {
     fn default() -> Self {
@@ -198,7 +198,7 @@ pub fn parse(text: &str, form: &UserFileFormat) -> Result<Vec<ManagedUser>, File
     let rows = match form {
         UserFileFormat::Passwd => passwd_rows(text)?,
         UserFileFormat::Csv { delimiter, quote, skip_header, columns } => {
-            let rows = csv_rows(text, delimiter.unwrap_or_else(|| table::delimiter(text)), *quote)?;
+            let rows = csv_rows(text, delimiter.unwrap_or_else(|| csv_reader::delimiter(text)), *quote)?;
             csv_users(rows, *skip_header, columns.as_ref())?
         }
     };
@@ -222,8 +222,8 @@ fn csv_users(
     given: Option<&BTreeMap<String, usize>>,
 ) -> Result<Vec<(usize, ManagedUser)>, FileError> {
     rows.retain(|(_, row)| !is_separator(row));
-    let named = if given.is_none() { header(&rows)? } else { None };
-    let (columns, before) = match (given, named) {
+    let header_row = if given.is_none() { header(&rows)? } else { None };
+    let (columns, before) = match (given, header_row) {
         (Some(given), _) => (given.clone(), usize::from(skip_header)),
         (None, Some((index, columns))) => (columns, index + 1),
         (None, None) => (default_columns(), usize::from(skip_header)),
@@ -249,15 +249,15 @@ fn default_columns() -> Columns {
 
 /// Detects a `sep=;` line, which may already have been split at that delimiter.
 fn is_separator(row: &[String]) -> bool {
-    matches!(row, [only] if table::separator(only.trim()).is_some() || only.trim().eq_ignore_ascii_case("sep="))
+    matches!(row, [only] if csv_reader::separator(only.trim()).is_some() || only.trim().eq_ignore_ascii_case("sep="))
 }
 
 /// Finds the header row and maps each field to its column. Single-cell title rows may precede the header.
 fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, FileError> {
-    for (index, (line, row)) in rows.iter().enumerate().take(TITLES_MAX) {
+    for (index, (line, row)) in rows.iter().enumerate().take(TITLE_ROWS_MAX) {
         let (mut columns, mut known) = (Columns::new(), 0);
         for (column, field) in row.iter().enumerate() {
-            let name = table::column_name(field);
+            let name = csv_reader::column_name(field);
             let matches_name =
                 |(field, others): &&(&str, &[&str])| *field == name || others.contains(&name.as_str());
             if let Some((field, _)) = COLUMN_ALIASES.iter().find(matches_name) {
@@ -265,7 +265,7 @@ fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, Fil
                 known += 1;
             }
         }
-        let filled = row.iter().filter(|field| !field.trim().is_empty()).count();
+        let non_empty = row.iter().filter(|field| !field.trim().is_empty()).count();
         let missing = ["username", "userid"].into_iter().find(|field| !columns.contains_key(*field));
         match missing {
             // If the known columns are in default order, the other headers do not matter.
@@ -274,10 +274,10 @@ fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, Fil
             }
             None => return Ok(Some((index, columns))),
             // A row with this many known column names is a header, not a user.
-            Some(what) if columns.len() > 2 || (filled > 1 && known == filled) => {
+            Some(what) if columns.len() > 2 || (non_empty > 1 && known == non_empty) => {
                 return Err(FileError::NoColumn { line: *line, field: what });
             }
-            Some(_) if filled > 1 => return Ok(None),
+            Some(_) if non_empty > 1 => return Ok(None),
             Some(_) => {}
         }
     }

@@ -2,15 +2,15 @@
 //!
 //! The policies that configure them are evaluated in [`crate::decide::messages::compose`].
 
-pub mod class;
-pub mod route;
-pub mod text;
+pub mod failover;
+pub mod provider_class;
+pub mod template;
 
 use crate::record::{Channel, ProviderV1};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use self::text::Content;
+use self::template::Content;
 use crate::user::{ProviderName, TransactionId};
 
 /// The configured providers of one channel.

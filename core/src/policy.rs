@@ -13,11 +13,11 @@ pub mod condition;
 #[cfg(test)]
 mod fixtures;
 pub mod form;
-pub mod forward;
+pub mod forward_server;
 pub mod import_export;
-mod passwords;
+mod password_checks;
 pub mod query;
-pub mod radius;
+pub mod radius_reply;
 mod scope;
 mod set;
 pub mod validate;

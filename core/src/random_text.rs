@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn letters_select_groups() {
+    fn letters_select_character_classes() {
         assert_eq!(alphabet("n"), DIGITS);
         assert_eq!(alphabet("nc"), format!("{LOWER}{DIGITS}"));
         assert_eq!(alphabet("Cs"), format!("{UPPER}{SPECIAL}"));

@@ -8,10 +8,10 @@ mod api_key;
 mod challenge;
 mod cluster;
 mod configuration;
-mod guard;
+pub mod key_order;
+mod login_guard;
 mod message;
 mod node;
-pub mod order;
 mod policy;
 mod radius_client;
 mod session;
@@ -34,7 +34,7 @@ pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
-pub use guard::{ChallengeOriginV1, EntryPoint, QuotaV1, SignedOutV1};
+pub use login_guard::{ChallengeOriginV1, EntryPoint, QuotaV1, SignedOutV1};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;

@@ -93,7 +93,7 @@ impl ResolverFailure {
 
     /// Prefixes the message with the server that failed.
     #[must_use]
-    pub fn at(self, server: &str) -> Self {
+    pub fn with_server(self, server: &str) -> Self {
         Self { message: format!("{server}: {}", self.message), ..self }
     }
 

@@ -58,11 +58,11 @@ pub fn parse_spec(text: &str) -> Option<(ResolverKind, &str)> {
 
 #[must_use]
 pub fn name_of(spec: &ResolverSpec) -> &str {
-    name_in(spec.as_str())
+    name_from_spec(spec.as_str())
 }
 
 /// Like [`name_of`], for a borrowed string.
-pub(crate) fn name_in(spec: &str) -> &str {
+pub(crate) fn name_from_spec(spec: &str) -> &str {
     // For short names, this is faster than setting up `rsplit_once`.
     spec.bytes().rposition(|byte| byte == b'.').and_then(|dot| spec.get(dot + 1..)).unwrap_or(spec)
 }

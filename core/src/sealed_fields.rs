@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::policy::forward::{ForwardError, SEAL_CONTEXT, replace_sealed};
+use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
     AdminV1, Channel, ClusterSecretV1, InfoValue, Key, MessageV1, Parameter, Pin, PolicyV1, ProviderV1,
     RadiusClientV1, RadiusCredential, Record, ResolverV1, SettingV1, SettingValue, TokenV1,

@@ -58,7 +58,7 @@ impl fmt::Debug for SecretText {
 }
 
 /// Serializes a secret as plaintext, for structures that are encrypted as a whole.
-pub(crate) mod in_clear {
+pub(crate) mod as_plaintext {
     use serde::{Deserialize as _, Deserializer, Serializer};
 
     use super::SecretText;
@@ -209,7 +209,7 @@ struct ClusterKey {
 
 /// Usage counters for a cluster key on this node. For monitoring only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KeyUse {
+pub struct KeyUsageCounts {
     pub key: KeyId,
     /// Number of encryptions.
     pub sealed: u64,
@@ -319,8 +319,8 @@ impl Keyring {
     }
 
     /// Returns the usage counters of each key since startup.
-    pub fn uses(&self) -> impl Iterator<Item = KeyUse> {
-        self.keys.iter().map(|(id, key)| KeyUse {
+    pub fn uses(&self) -> impl Iterator<Item = KeyUsageCounts> {
+        self.keys.iter().map(|(id, key)| KeyUsageCounts {
             key: *id,
             sealed: key.sealed.load(Ordering::Relaxed),
             opened: key.opened.load(Ordering::Relaxed),
@@ -343,11 +343,11 @@ impl Keyring {
         plaintext: &[u8],
         nonce: [u8; 12],
     ) -> Result<Sealed, SealError> {
-        self.seal_under(self.active, purpose, identity, plaintext, nonce)
+        self.seal_with_key(self.active, purpose, identity, plaintext, nonce)
     }
 
     /// Encrypts a secret with a key that is about to become active. The nonce must be fresh random bytes.
-    pub fn seal_under(
+    pub fn seal_with_key(
         &self,
         key: KeyId,
         purpose: Purpose,
@@ -374,12 +374,12 @@ impl Keyring {
     ) -> Result<Zeroizing<Vec<u8>>, SealError> {
         let aad = purpose.associated_data(identity);
         let key = self.key(sealed.key)?;
-        let opened = key
+        let plaintext = key
             .seal
             .decrypt(&Nonce::from(sealed.nonce), Payload { msg: &sealed.ciphertext, aad: &aad })
             .map_err(|_| SealError::Corrupt(sealed.key))?;
         key.opened.fetch_add(1, Ordering::Relaxed);
-        Ok(Zeroizing::new(opened))
+        Ok(Zeroizing::new(plaintext))
     }
 
     /// Hashes a PIN with a fresh random salt.
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn uses_of_a_key_are_counted() {
+    fn counts_key_usage() {
         let mut ring = ring();
         let sealed = ring.seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
         ring.add(KeyId(2), &[9; 32]);

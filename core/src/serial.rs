@@ -157,8 +157,8 @@ mod tests {
             assert!(random.len() == 4 && is_upper_hex(random), "{serial}");
         }
         assert!(enroll(&mut state, None, "totp").starts_with("TOTP0001"));
-        let own = enroll(&mut state, Some("my-"), "hmac");
-        assert!(own.starts_with("my-0004") && own.len() == 11, "{own}");
+        let custom = enroll(&mut state, Some("my-"), "hmac");
+        assert!(custom.starts_with("my-0004") && custom.len() == 11, "{custom}");
     }
 
     #[test]

@@ -13,9 +13,9 @@ pub use self::validate::check;
 use self::validate::is_date_format;
 use crate::record::{SettingV1, SettingValue};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
+use crate::time_zone;
+use crate::time_zone::Zone;
 use crate::user::{RealmName, SettingKey};
-use crate::zone;
-use crate::zone::Zone;
 
 /// Keys whose values are always encrypted, regardless of their declared type.
 const ALWAYS_SECRET: [&str; 4] =
@@ -76,7 +76,7 @@ pub fn is_always_secret(key: &str) -> bool {
 #[must_use]
 pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
     match stored_key(key) {
-        "policy_time_zone" => zone::normalize(value).into(),
+        "policy_time_zone" => time_zone::normalize(value).into(),
         _ => value.into(),
     }
 }
@@ -124,8 +124,8 @@ impl Settings {
         match &entry.value {
             SettingValue::Plain(text) => Ok(Some(SecretText::from(&**text))),
             SettingValue::Secret(sealed) => {
-                let opened = keyring.open(Purpose::Setting, stored_key(key), sealed)?;
-                Ok(Some(SecretText::new(String::from_utf8_lossy(&opened).into_owned())))
+                let plaintext = keyring.open(Purpose::Setting, stored_key(key), sealed)?;
+                Ok(Some(SecretText::new(String::from_utf8_lossy(&plaintext).into_owned())))
             }
         }
     }

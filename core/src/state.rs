@@ -17,11 +17,12 @@ pub struct Slot {
 }
 
 /// Receives the records of a [`StateRead::scan`] in key order and decides when to stop.
-pub type ScanStep<'a> = &'a mut dyn FnMut(&Key, &Slot) -> ControlFlow<()>;
+pub type ScanVisitor<'a> = &'a mut dyn FnMut(&Key, &Slot) -> ControlFlow<()>;
 
 /// Callback for [`StateRead::tokens`]. It receives each token in serial order, with its creation number and a function
 /// that reads its usage, and may stop the scan.
-pub type TokenStep<'a, 's> = &'a mut dyn FnMut(&'s str, u64, TokenHead<'s>, ReadUsage<'_>) -> ControlFlow<()>;
+pub type TokenScanVisitor<'a, 's> =
+    &'a mut dyn FnMut(&'s str, u64, TokenHead<'s>, ReadUsage<'_>) -> ControlFlow<()>;
 
 /// Reads the current token's usage. May be called only once.
 pub type ReadUsage<'a> = &'a mut dyn FnMut() -> UsageV1;
@@ -34,9 +35,9 @@ pub trait StateRead {
     fn index_revision(&self, index: &IndexKey) -> Revision;
     fn index_len(&self, index: &IndexKey) -> usize;
     /// Visits records in key order, starting at `from`.
-    fn scan(&self, from: &Key, step: ScanStep<'_>);
+    fn scan(&self, from: &Key, step: ScanVisitor<'_>);
     /// Visits tokens starting at serial `from`. Much faster than [`Self::scan`], because nothing is copied.
-    fn tokens<'s>(&'s self, from: &str, step: TokenStep<'_, 's>);
+    fn tokens<'s>(&'s self, from: &str, step: TokenScanVisitor<'_, 's>);
     /// Returns the replicated time, which is the latest timestamp of any transaction.
     fn time(&self) -> UnixMillis;
 

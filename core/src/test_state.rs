@@ -20,7 +20,7 @@ use tessera_core::record::{
 };
 use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 use tessera_core::secret::{KeyId, Keyring, SecretText};
-use tessera_core::state::{ScanStep, Slot, StateRead, TokenStep};
+use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Dependency, Outcome, Revision, Txn};
 use tessera_core::user::{RealmName, ResolverName, ResolverSpec, Serial, SettingKey, UserEntry, UserId};
@@ -101,7 +101,7 @@ impl StateRead for TestState {
         self.indexes.get(index).map_or(0, |(_, members)| members.len())
     }
 
-    fn scan(&self, from: &Key, step: ScanStep<'_>) {
+    fn scan(&self, from: &Key, step: ScanVisitor<'_>) {
         for (key, slot) in self.slots.range(from..) {
             if let ControlFlow::Break(()) = step(key, slot) {
                 return;
@@ -109,7 +109,7 @@ impl StateRead for TestState {
         }
     }
 
-    fn tokens<'s>(&'s self, from: &str, step: TokenStep<'_, 's>) {
+    fn tokens<'s>(&'s self, from: &str, step: TokenScanVisitor<'_, 's>) {
         for (key, slot) in self.slots.range(Key::Token(from.into())..) {
             let (Key::Token(serial), Record::Token(token)) = (key, &slot.record) else { return };
             let usage = &mut || UsageV1::clone(&StateRead::usage(self, serial));
@@ -476,8 +476,8 @@ impl TestState {
         let before = self.slots.get(&key).cloned();
         let indexes_of = |record: &Record| record.indexes(&key).into_iter().collect::<BTreeSet<_>>();
         let left = before.as_ref().map(|slot| indexes_of(&slot.record)).unwrap_or_default();
-        let entered = record.as_ref().map(indexes_of).unwrap_or_default();
-        for index in left.difference(&entered) {
+        let new_indexes = record.as_ref().map(indexes_of).unwrap_or_default();
+        for index in left.difference(&new_indexes) {
             let (at, members) = self.indexes.get_mut(index).expect("a member's index exists");
             members.remove(&key);
             *at = revision;
@@ -485,7 +485,7 @@ impl TestState {
                 self.indexes.remove(index);
             }
         }
-        for index in entered.iter().filter(|index| !left.contains(*index) || index.tracks_content()) {
+        for index in new_indexes.iter().filter(|index| !left.contains(*index) || index.tracks_content()) {
             let (at, members) = self.indexes.entry(index.clone()).or_default();
             members.insert(key.clone());
             *at = revision;

@@ -89,7 +89,7 @@ mod tests {
 
     /// Expected values from `date -u -d @<seconds>`.
     #[test]
-    fn seconds_become_dates_and_back() {
+    fn timestamps_and_dates_round_trip() {
         for (seconds, year, month, day, hour, minute, second) in [
             (0, 1970, 1, 1, 0, 0, 0),
             (68_169_599, 1972, 2, 28, 23, 59, 59),

@@ -44,18 +44,18 @@ pub(crate) const fn has_single_form(text: &str) -> bool {
 /// Returns the distinct forms to try: NFC, which is the most common, then NFD, then the original.
 #[must_use]
 pub fn unicode_forms(text: &str) -> Vec<Zeroizing<String>> {
-    let typed = || Zeroizing::new(text.to_owned());
+    let original = || Zeroizing::new(text.to_owned());
     if has_single_form(text) {
-        return vec![typed()];
+        return vec![original()];
     }
     // Normalization expands a string at most threefold.
-    let filled = |letters: &mut dyn Iterator<Item = char>| {
+    let collect_secret = |letters: &mut dyn Iterator<Item = char>| {
         let mut spelling = Zeroizing::new(String::with_capacity(text.len().saturating_mul(3)));
         spelling.extend(letters);
         spelling
     };
-    let mut all = vec![filled(&mut text.nfc())];
-    for other in [filled(&mut text.nfd()), typed()] {
+    let mut all = vec![collect_secret(&mut text.nfc())];
+    for other in [collect_secret(&mut text.nfd()), original()] {
         if !all.contains(&other) {
             all.push(other);
         }
@@ -92,15 +92,15 @@ mod tests {
     /// `ü` is U+00FC, or U+0075 and U+0308 (Unicode Standard Annex 15).
     #[test]
     fn returns_nfc_and_nfd_forms() {
-        let written =
+        let forms_of =
             |text: &str| unicode_forms(text).iter().map(|text| text.to_string()).collect::<Vec<_>>();
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
         assert_eq!(composed(two), one);
         assert_eq!(composed(one), one);
-        assert_eq!(written("muller"), ["muller"]);
-        assert_eq!(written("€"), ["€"]);
-        assert_eq!(written(one), [one, two]);
-        assert_eq!(written(two), [one, two]);
-        assert_eq!(written("\u{fc}u\u{308}"), ["\u{fc}\u{fc}", "u\u{308}u\u{308}", "\u{fc}u\u{308}"]);
+        assert_eq!(forms_of("muller"), ["muller"]);
+        assert_eq!(forms_of("€"), ["€"]);
+        assert_eq!(forms_of(one), [one, two]);
+        assert_eq!(forms_of(two), [one, two]);
+        assert_eq!(forms_of("\u{fc}u\u{308}"), ["\u{fc}\u{fc}", "u\u{308}u\u{308}", "\u{fc}u\u{308}"]);
     }
 }

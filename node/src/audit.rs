@@ -3,9 +3,9 @@
 //! Searches never block the Raft log. They read rows that are already written, run on blocking threads, and are limited
 //! to a few at a time.
 
-mod proof;
-pub mod seal;
+pub mod signing;
 mod verify_export;
+mod verify_rows;
 
 use std::collections::BTreeMap;
 
@@ -18,19 +18,19 @@ use tessera_raft::cluster::{HistoryError, HistoryHead};
 use tessera_raft::history::{ChainedRow, HistoryReader};
 use tokio::task::spawn_blocking;
 
-use self::proof::RowVerifier;
-pub use self::proof::{AuditCheck, AuditSignatureError};
-use self::seal::PublicKey;
+use self::signing::PublicKey;
 pub use self::verify_export::{ExportVerifier, ExportVerifyError};
+use self::verify_rows::RowVerifier;
+pub use self::verify_rows::{AuditCheck, AuditSignatureError};
 use crate::list_permits::ListPermits;
 use crate::node::Node;
 use crate::run::RunError;
 pub use tessera_raft::history::SearchResult;
 
 /// Largest search result, about 1 MB of row numbers, that may be held for a long time without a permit.
-const NUMBERS_MAX: u64 = 100_000;
+const LONG_LIST_ROWS: u64 = 100_000;
 /// The audit actions for backups from the CLI and from the admin UI.
-const BACKUPS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
+const BACKUP_ACTIONS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
@@ -84,12 +84,15 @@ impl Node {
 
     /// Returns the time of the last backup, or `None` if the local audit log has none or cannot be searched.
     pub async fn last_backup(&self) -> Option<UnixMillis> {
-        let exactly = |column, texts: &[&str]| Condition {
+        let equals_any = |column, texts: &[&str]| Condition {
             column,
             any_of: texts.iter().map(|text| Pattern::exactly(text)).collect(),
         };
         let query = Query {
-            conditions: vec![exactly(Column::Action, &BACKUPS), exactly(Column::Success, &["1"])],
+            conditions: vec![
+                equals_any(Column::Action, &BACKUP_ACTIONS),
+                equals_any(Column::Success, &["1"]),
+            ],
             descending: true,
             take: 1,
             ..Query::default()
@@ -139,7 +142,7 @@ impl AuditLogReader {
             let Some((row, proven)) = proof.row(number)? else { continue };
             rows.insert(
                 number,
-                match row.read() {
+                match row.decode() {
                     Ok(HistoryRow::Audit(row)) => AuditLogRow { number, row, proven },
                     Ok(HistoryRow::Report(_) | HistoryRow::Seal(_)) => continue,
                     Err(_) => {
@@ -162,14 +165,14 @@ impl AuditLogReader {
         self.read(move |audit_log| {
             let rows = audit_log.history.range(from, audit_log.head.number, limit)?;
             let read =
-                |row: &ChainedRow| Ok((HistoryHead { number: row.number, hash: row.hash }, row.read()?));
+                |row: &ChainedRow| Ok((HistoryHead { number: row.number, hash: row.hash }, row.decode()?));
             rows.iter().map(read).collect()
         })
         .await
     }
 
     /// Returns the chain position just before a row, or before the oldest retained row.
-    pub async fn before(&self, number: u64) -> Result<HistoryHead, SearchError> {
+    pub async fn head_before(&self, number: u64) -> Result<HistoryHead, SearchError> {
         self.read(move |audit_log| {
             let anchor = audit_log.history.anchor();
             let before = number.saturating_sub(1).min(audit_log.head.number);
@@ -188,10 +191,10 @@ impl AuditLogReader {
     /// # Errors
     /// [`RunError::Busy`] if no permit becomes available within a few seconds.
     pub async fn list(&self, query: Query) -> Result<(SearchResult, ListPermits), SearchError> {
-        let few = Query { take: query.take.min(NUMBERS_MAX), ..query.clone() };
-        let found = self.search(few).await?;
-        if query.take <= NUMBERS_MAX
-            || u64::try_from(found.numbers.len()).is_ok_and(|count| count < NUMBERS_MAX)
+        let capped_query = Query { take: query.take.min(LONG_LIST_ROWS), ..query.clone() };
+        let found = self.search(capped_query).await?;
+        if query.take <= LONG_LIST_ROWS
+            || u64::try_from(found.numbers.len()).is_ok_and(|count| count < LONG_LIST_ROWS)
         {
             return Ok((found, ListPermits::default()));
         }

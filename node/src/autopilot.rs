@@ -3,22 +3,22 @@
 //! The record holds the desired state and survives leader changes, and `plan` derives the next step from it. A new
 //! leader therefore finishes what its predecessor started.
 
-mod health;
+mod member_health;
 mod plan;
-mod zones;
+mod zone_warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use tessera_core::decide::cluster::membership::{RetireNode, format_id_list, nodes};
+use tessera_core::decide::cluster::node_registry::{RetireNode, format_id_list, nodes};
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_raft::cluster::{ClusterError, LocalStatus, NodeStatus, Role};
 use tokio::time::{Instant, sleep};
 
-use self::health::HealthTracker;
+use self::member_health::HealthTracker;
 pub use self::plan::ChangeRefused;
 use self::plan::{AutopilotSettings, ClusterView, Step};
-pub use self::zones::ZoneWarning;
+pub use self::zone_warnings::ZoneWarning;
 use crate::node::Node;
 
 /// Interval of the cheap comparison between actual and desired membership.
@@ -55,7 +55,7 @@ pub(crate) async fn run(node: Node) {
         let zone = leader_zone(&node);
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
         let view = cluster_view(&status, &tracker, preferred.map(|member| member.id).collect());
-        if let Some(step) = plan::next(&record, &view, &rules(&node)) {
+        if let Some(step) = plan::next(&record, &view, &read_settings(&node)) {
             // A leadership transfer pauses logins, so do not retry a failed one every second.
             if let Step::TransferLeadership(target) = step {
                 tracker.reset_health(target);
@@ -100,7 +100,7 @@ fn leader_zone(node: &Node) -> Option<String> {
     (!zone.is_empty()).then(|| zone.to_owned())
 }
 
-fn rules(node: &Node) -> AutopilotSettings {
+fn read_settings(node: &Node) -> AutopilotSettings {
     let configuration = node.configuration();
     let settings = &configuration.settings;
     let dead = settings.seconds("autopilot.remove_dead_after", 0);
@@ -182,7 +182,7 @@ impl Node {
             expected: listed(|entry| matches!(entry, NodeEntry::Expected)),
             invited: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
             tolerates: plan::failure_tolerance(&voters, &live),
-            zone_warnings: zones::warnings(&answers, leader_zone(self).as_deref()),
+            zone_warnings: zone_warnings::warnings(&answers, leader_zone(self).as_deref()),
             nodes: answers
                 .into_iter()
                 .map(|status| {

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use tessera_core::decide::cluster::janitor::RemoveExpired;
+use tessera_core::decide::cluster::expired_records::RemoveExpired;
 use tessera_core::decide::system::maintenance::RaiseFormatLevel;
 
-use crate::health::NodeHealth;
+use crate::disk_and_clock::NodeHealth;
 use crate::node::{Fatal, Node};
 
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -25,7 +25,7 @@ pub(crate) async fn remove_expired(node: Node) {
 /// Removes one batch of expired records. Returns true if there may be more.
 async fn remove_batch(node: &Node) -> bool {
     let store = node.store();
-    let keys = store.view().expired(store.now(), EXPIRY_BATCH_SIZE);
+    let keys = store.view().expired_keys(store.now(), EXPIRY_BATCH_SIZE);
     if keys.is_empty() {
         return false;
     }

@@ -9,25 +9,25 @@
 //! Once decrypted, a file is `length u32 LE | cluster key file, if included | archive`.
 
 pub mod container;
+mod encrypt_download;
 mod inspect;
 mod key_file;
 mod restore;
-mod sealing;
-mod source;
+mod stream;
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
-use tessera_raft::archive::{ArchiveError, ArchiveReader};
+use tessera_raft::backup_archive::{ArchiveError, ArchiveReader};
 use zeroize::Zeroizing;
 
 pub use container::{BackupKey, BackupSecret, ContainerError};
+pub use encrypt_download::seal;
 pub use inspect::{BackupContents, KeyReport, inspect};
 pub use key_file::BackupKeyError;
 pub use restore::{RestoreOptions, RestoreReport, restore};
-pub use sealing::seal;
-pub use source::{BackupStream, StartBackupError};
+pub use stream::{BackupStream, StartBackupError};
 
 use crate::file;
 use crate::keys::{ClusterKeys, KeyFileError, KeyLineProblem};
@@ -190,11 +190,11 @@ fn persist(temp_path: &Path, path: &Path) -> io::Result<()> {
     }
 }
 
-type FileOpener = Decryptor<BufReader<File>>;
+type FileDecryptor = Decryptor<BufReader<File>>;
 
 /// An opened backup file: the archive in it, and the cluster key file if it has one.
 struct OpenBackup {
-    archive: ArchiveReader<BufReader<FileOpener>>,
+    archive: ArchiveReader<BufReader<FileDecryptor>>,
     keys: Option<ClusterKeys>,
 }
 

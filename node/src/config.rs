@@ -3,27 +3,27 @@
 //! Shared configuration (realms, resolvers, LinOTP's system settings) is in the replicated state instead.
 //! `deploy/node.example.toml` describes every key.
 
-mod check;
+mod check_files;
 mod radius;
-mod reader;
 mod sections;
+mod values;
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use tessera_core::decide::admins::sign_out::SESSION_SECONDS_MAX;
+use tessera_core::decide::admins::end_all_sessions::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
 use tracing::level_filters::LevelFilter;
 
 pub use self::radius::RadiusSection;
-use self::reader::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
-pub use self::reader::{Origin, Problem, environment_name};
 use self::sections::PRIVATE_NETWORKS;
 pub use self::sections::{
     AdminSection, ClusterSection, HttpSection, HttpTls, JoinToken, LimitsSection, LogFormat, LogSection,
     MemberConfig, NodeSection, SessionSection, TimingProfile,
 };
+use self::values::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
+pub use self::values::{Origin, Problem, environment_name};
 use crate::file;
 use crate::tls::TlsFiles;
 
@@ -129,7 +129,7 @@ pub enum ConfigError {
     #[error(transparent)]
     File(#[from] file::FileError),
     /// The configuration is invalid; lists all problems.
-    #[error("{path} is invalid:{}", list(.problems))]
+    #[error("{path} is invalid:{}", format_problems(.problems))]
     Problems {
         path: PathBuf,
         /// In file order.
@@ -137,7 +137,7 @@ pub enum ConfigError {
     },
 }
 
-fn list(problems: &[Problem]) -> String {
+fn format_problems(problems: &[Problem]) -> String {
     problems.iter().map(|problem| format!("\n  {problem}")).collect()
 }
 
@@ -262,7 +262,7 @@ fn read_node_id(reader: &mut Reader<'_>, id_file: Option<&Path>) -> u64 {
     let Some(path) = id_file.filter(|_| !reader.is_given("node.id")) else {
         return reader.require("node.id").unwrap_or(1);
     };
-    check::node_id(path).unwrap_or_else(|problem| {
+    check_files::node_id(path).unwrap_or_else(|problem| {
         reader.reject("node.id_file", problem);
         1
     })
@@ -467,7 +467,7 @@ fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
     }
     let password = match (password, from_file) {
         (Some(password), _) => Some(password),
-        (None, Some(path)) => match check::password(&path) {
+        (None, Some(path)) => match check_files::password(&path) {
             Ok(password) => Some(password),
             Err(problem) => {
                 reader.reject("admin.password_file", problem);
@@ -549,7 +549,7 @@ fn read_member(reader: &mut Reader<'_>, position: usize, item: LocatedValue) -> 
     Some(MemberConfig { id: id?, cluster: cluster?.0, http: http?.0 })
 }
 
-fn member_key<T: reader::FromValue>(
+fn member_key<T: values::FromValue>(
     reader: &mut Reader<'_>,
     position: usize,
     key: &str,

@@ -7,7 +7,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
 use tokio::task::spawn_blocking;
 
-use crate::certificates;
+use crate::certificate_expiry;
 use crate::node::Node;
 use crate::run::RunError;
 
@@ -20,7 +20,8 @@ impl Node {
             Ok(findings) => findings,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let may_list = self.rights_of(caller).await?.is_ok_and(|rights| rights.has_in("admin/show", &[]));
+        let may_list =
+            self.rights_of(caller).await?.is_ok_and(|rights| rights.has_in_realms("admin/show", &[]));
         let tokens = spawn_blocking(move || check_tokens(&*state, may_list));
         findings.extend(tokens.await.map_err(|_| RunError::Unavailable)?);
         findings.extend(check_cluster(&self.cluster_facts().await?));
@@ -36,7 +37,7 @@ impl Node {
             id: status.id,
             is_voter: status.voter,
             is_reachable: status.is_live(),
-            certificates: certificates::parse_announcement(&status.announcement),
+            certificates: certificate_expiry::parse_announcement(&status.announcement),
             url: status.api_url,
         });
         Ok(ClusterFacts {

@@ -72,37 +72,37 @@ impl FileError {
     }
 }
 
-fn failed<'a>(action: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FileError + use<'a> {
+fn io_error<'a>(action: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FileError + use<'a> {
     move |source| FileError::Io { action, path: path.to_owned(), source }
 }
 
 /// Reads a file of at most `limit` bytes.
 pub fn read(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
-    let file = File::open(path).map_err(failed("read", path))?;
+    let file = File::open(path).map_err(io_error("read", path))?;
     read_open(file, path, limit)
 }
 
 /// Reads a file, and fails unless only its owner can access it. If root owns the file and this process is not root,
 /// group read access is also allowed.
 pub fn read_secret(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
-    let file = File::open(path).map_err(failed("read", path))?;
-    let metadata = file.metadata().map_err(failed("read", path))?;
+    let file = File::open(path).map_err(io_error("read", path))?;
+    let metadata = file.metadata().map_err(io_error("read", path))?;
     let mode = metadata.mode() & 0o7777;
-    if mode & forbidden(metadata.uid(), rustix::process::geteuid().as_raw()) != 0 {
+    if mode & forbidden_bits(metadata.uid(), rustix::process::geteuid().as_raw()) != 0 {
         return Err(FileError::Exposed { path: path.to_owned(), mode });
     }
     read_open(file, path, limit)
 }
 
 /// Returns the access bits that a secret file must not have.
-const fn forbidden(owner: u32, reader: u32) -> u32 {
+const fn forbidden_bits(owner: u32, reader: u32) -> u32 {
     if owner == 0 && reader != 0 { FORBIDDEN_IF_ROOT_OWNED } else { GROUP_OTHER_ACCESS }
 }
 
 fn read_open(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let mut content = Zeroizing::new(Vec::new());
     let mut bounded = file.take(limit.saturating_add(1));
-    bounded.read_to_end(&mut content).map_err(failed("read", path))?;
+    bounded.read_to_end(&mut content).map_err(io_error("read", path))?;
     if u64::try_from(content.len()).unwrap_or(u64::MAX) > limit {
         return Err(FileError::TooLong { path: path.to_owned(), limit });
     }
@@ -126,7 +126,7 @@ pub fn create_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
         file.write_all(content)?;
         file.sync_all()
     };
-    attempt().map_err(failed("write", path))
+    attempt().map_err(io_error("write", path))
 }
 
 /// Atomically replaces a file. The new file has mode 0600.
@@ -134,9 +134,9 @@ pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
     let temp_path = PathBuf::from(name);
-    let mut file = create_private(&temp_path).map_err(failed("write", &temp_path))?;
-    file.write_all(content).and_then(|()| file.sync_all()).map_err(failed("write", &temp_path))?;
-    std::fs::rename(&temp_path, path).map_err(failed("write", path))
+    let mut file = create_private(&temp_path).map_err(io_error("write", &temp_path))?;
+    file.write_all(content).and_then(|()| file.sync_all()).map_err(io_error("write", &temp_path))?;
+    std::fs::rename(&temp_path, path).map_err(io_error("write", path))
 }
 
 #[cfg(test)]
@@ -154,7 +154,7 @@ mod tests {
             (0, 1000, 0o660, false),
             (0, 1000, 0o444, false),
         ] {
-            assert_eq!(forbidden(owner, reader) & mode == 0, allowed, "{owner} {reader} {mode:o}");
+            assert_eq!(forbidden_bits(owner, reader) & mode == 0, allowed, "{owner} {reader} {mode:o}");
         }
     }
 

@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
-use tessera_core::decide::cluster::membership::{InitNodeRegistry, RegisterNode, RegistrationStatus, nodes};
+use tessera_core::decide::cluster::node_registry::{
+    InitNodeRegistry, RegisterNode, RegistrationStatus, nodes,
+};
 use tessera_core::facts::Caller;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_core::secret::SecretText;
@@ -27,7 +29,7 @@ const BOOTSTRAP_PEER_TIMEOUT: Duration = Duration::from_secs(3);
 /// least once a second.
 const LISTEN_PERIOD: Duration = Duration::from_millis(1500);
 /// Retry delay while the cluster has no leader yet.
-const RETRY: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 const MEMBERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// After this long without a leader, a node asks its peers whether it is still a member.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(3);
@@ -225,7 +227,7 @@ async fn complete_bootstrap(node: &Node) {
     while nodes(&*node.store().view()) == <_>::default() {
         if let Err(error) = node.run(found.clone(), caller.clone()).await {
             tracing::debug!(error = %error, "the cluster is not available yet");
-            sleep(RETRY).await;
+            sleep(RETRY_DELAY).await;
         }
     }
     while keys::check(&*node.store().view(), &node.keyring()) == KeyCheck::Unknown {
@@ -240,19 +242,19 @@ async fn complete_bootstrap(node: &Node) {
             }
             Err(error) => tracing::debug!(error = %error, "the cluster is not available yet"),
         }
-        sleep(RETRY).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 
 /// Returns the default name that authenticator apps show: the nodes' public domain, or else the product name.
 fn site_name(url: &str) -> String {
-    const PRIVATE: [&str; 5] = ["svc", "local", "internal", "localdomain", "lan"];
+    const PRIVATE_TLDS: [&str; 5] = ["svc", "local", "internal", "localdomain", "lan"];
     let host = url.split("://").last().unwrap_or_default().split([':', '/']).next().unwrap_or_default();
     let domain = host.split_once('.').map_or("", |(_, domain)| domain);
     match domain.rsplit_once('.') {
         // Public suffixes such as `co.uk` do not identify a site.
         Some((first, last)) if first.len() <= 3 && last.len() == 2 => host.to_owned(),
-        Some((_, last)) if last.parse::<u8>().is_err() && !PRIVATE.contains(&last) => domain.to_owned(),
+        Some((_, last)) if last.parse::<u8>().is_err() && !PRIVATE_TLDS.contains(&last) => domain.to_owned(),
         Some(_) | None => "Tessera".to_owned(),
     }
 }

@@ -41,7 +41,7 @@ pub(crate) struct KeyFileChanges {
     /// Keys no longer in the file but still held.
     pub(crate) removed: Vec<KeyId>,
     /// Whether a key's value in the file has changed. Such changes are ignored.
-    pub(crate) differs: bool,
+    pub(crate) has_changed_key: bool,
 }
 
 impl NodeKeys {
@@ -86,7 +86,11 @@ impl NodeKeys {
         let differs = !held.merge(&file);
         let added: Vec<KeyId> = in_file.difference(&before).copied().collect();
         self.generation.fetch_add(u64::from(!added.is_empty()), Ordering::Release);
-        Ok(KeyFileChanges { added, removed: before.difference(&in_file).copied().collect(), differs })
+        Ok(KeyFileChanges {
+            added,
+            removed: before.difference(&in_file).copied().collect(),
+            has_changed_key: differs,
+        })
     }
 
     /// Forgets keys that are no longer needed.

@@ -8,18 +8,20 @@
 //! [`Node::start`].
 
 pub mod audit;
+mod audit_retention;
 mod autopilot;
 mod background;
 pub mod backup;
-mod certificates;
+mod certificate_expiry;
 pub mod config;
 mod discovery;
 mod doctor;
 pub mod entropy;
 pub mod file;
-mod import;
-mod import_users;
+mod import_passwords;
+mod import_tokens;
 mod join_or_create;
+mod key_rotation;
 mod keyring;
 pub mod keys;
 mod lifecycle;
@@ -27,8 +29,6 @@ mod metrics;
 mod node;
 mod outbox;
 mod push_wait;
-mod retention;
-mod rotation;
 mod run;
 pub mod start_request;
 mod user_queue;
@@ -36,26 +36,26 @@ mod user_queue;
 pub mod store {
     pub use tessera_raft::cluster::{Distribution, HistoryHead, LocalStatus, NodeStatus, Role, StoreMetrics};
 }
-mod health;
+mod data_migration;
+mod disk_and_clock;
 mod list_permits;
 pub mod telemetry;
 #[doc(hidden)]
 pub mod testing;
 pub mod tls;
-mod upgrade;
 
+pub use audit_retention::RetentionError;
 pub use autopilot::{ChangeRefused, Members, MembershipState, ZoneWarning};
-pub use certificates::Certificates;
+pub use certificate_expiry::Certificates;
 pub use config::NodeConfig;
 pub use discovery::Discovery;
-pub use health::{HealthWarning, health_warnings, warnings};
-pub use import::{BatchCallback, ImportJob, ImportJobError, TokenFile};
-pub use import_users::{HashError, PasswordFormatError, check_passwords, has_password};
+pub use disk_and_clock::{HealthWarning, health_warnings, warnings};
+pub use import_passwords::{HashError, PasswordFormatError, check_passwords, has_password};
+pub use import_tokens::{BatchCallback, ImportJob, ImportJobError, TokenFile};
+pub use key_rotation::KeyStatus;
 pub use list_permits::ListPermits;
 pub use metrics::NodeMetrics;
 pub use node::{Fatal, Node, NotReady, PinnedList, StartError};
-pub use retention::RetentionError;
-pub use rotation::KeyStatus;
 pub use run::{RunDefect, RunError};
 pub use tessera_raft::blocking::run_blocking;
-pub use tessera_raft::job::supervise;
+pub use tessera_raft::supervisor::supervise;

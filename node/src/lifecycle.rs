@@ -1,11 +1,14 @@
 //! Starts and stops a node and its background jobs.
 
 use futures::future::BoxFuture;
-use tessera_raft::job::supervise;
+use tessera_raft::supervisor::supervise;
 
 use crate::config::NodeConfig;
 use crate::node::{Node, StartError};
-use crate::{audit, autopilot, background, join_or_create, outbox, retention, rotation, telemetry, upgrade};
+use crate::{
+    audit, audit_retention, autopilot, background, data_migration, join_or_create, key_rotation, outbox,
+    telemetry,
+};
 
 impl Node {
     /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
@@ -21,16 +24,16 @@ impl Node {
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);
         self.start_job("members", autopilot::run);
-        self.start_job("key check", rotation::watch_keys);
-        self.start_job("key file", rotation::watch_key_file);
-        self.start_job("key rotation", rotation::reseal);
+        self.start_job("key check", key_rotation::watch_keys);
+        self.start_job("key file", key_rotation::watch_key_file);
+        self.start_job("key rotation", key_rotation::reseal);
         self.start_job("outbox", outbox::deliver);
         self.start_job("record expiry", background::remove_expired);
         self.start_job("disk and clock", background::watch_store);
         self.start_job("format level", background::raise_level);
-        self.start_job("audit log retention", retention::enforce);
-        self.start_job("audit log signing", audit::seal::sign_periodically);
-        self.start_job("upgrade", upgrade::upgrade);
+        self.start_job("audit log retention", audit_retention::enforce);
+        self.start_job("audit log signing", audit::signing::sign_periodically);
+        self.start_job("upgrade", data_migration::upgrade);
         self.start_job("log levels", |node| {
             telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())
         });

@@ -70,7 +70,7 @@ impl ListPermits {
     }
 
     /// Returns true if any permit is held.
-    pub(crate) const fn is_long(&self) -> bool {
+    pub(crate) const fn holds_any(&self) -> bool {
         self.tokens.is_some() || self.users.is_some() || self.history.is_some()
     }
 }

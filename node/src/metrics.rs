@@ -136,7 +136,7 @@ impl NodeMetrics {
             self.hot.users_answered.inc();
             return self.hot.user_seconds.observe(elapsed.as_secs_f64());
         }
-        let kind = kind_of(question);
+        let kind = question_label(question);
         let result = match answer {
             None => "no_time",
             Some(Answer::Unavailable(_) | Answer::ResolverFailed(_)) => "unavailable",
@@ -182,7 +182,7 @@ fn register<M: Collector + Clone + 'static>(registry: &Registry, metric: M) -> p
     registry.register(Box::new(metric.clone())).map(|()| metric)
 }
 
-const fn kind_of(question: &Question) -> &'static str {
+const fn question_label(question: &Question) -> &'static str {
     match question {
         Question::UserByLogin { .. } => "user_by_login",
         Question::UserById { .. } => "user_by_id",

@@ -342,9 +342,12 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             ),
             None => None,
         };
-        let mut state =
-            if job.lists { Box::pin(self.latest_state(deadline)).await? } else { self.store.view() };
-        let mut is_newest = job.lists;
+        let mut state = if job.needs_read_barrier {
+            Box::pin(self.latest_state(deadline)).await?
+        } else {
+            self.store.view()
+        };
+        let mut is_newest = job.needs_read_barrier;
         for _ in 0..ATTEMPTS_MAX {
             let Decision { reply, txn, commits, effects, subjects } =
                 self.decide(job, caller, &*state, &mut progress).await?;
@@ -354,7 +357,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 (state, is_newest) = (Box::pin(self.latest_state(deadline)).await?, true);
                 continue;
             }
-            if !commits || (job.lists && txn.writes.is_empty() && txn.history.is_empty()) {
+            if !commits || (job.needs_read_barrier && txn.writes.is_empty() && txn.history.is_empty()) {
                 // The barrier has brought the state up to date; there is nothing to commit.
                 return Ok(CommittedDecision { reply, effects, subjects, state, permits: progress.permits });
             }
@@ -436,9 +439,9 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         loop {
             let answers = &progress.answers;
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
-            let mut decide = || decide_dyn(state, configuration.clone(), facts, job.terms, job.rules);
-            let started = job.lists.then(Instant::now);
-            let step = if progress.permits.is_long() { run_blocking(decide) } else { decide() };
+            let mut decide = || decide_dyn(state, configuration.clone(), facts, job.meta, job.rules);
+            let started = job.needs_read_barrier.then(Instant::now);
+            let step = if progress.permits.holds_any() { run_blocking(decide) } else { decide() };
             // The timeout covers only waiting. Otherwise a list that is slow to compute would always be discarded.
             progress.deadline += started.map_or(Duration::ZERO, |started| started.elapsed());
             let questions = match step {

@@ -70,11 +70,11 @@ impl StartRequest {
         if lines.next()? != FIRST_LINE {
             return None;
         }
-        let what = lines.next()?;
-        if what == "init" {
+        let command = lines.next()?;
+        if command == "init" {
             return Some(Self::Init);
         }
-        let token = SecretText::from(what.strip_prefix("join ")?);
+        let token = SecretText::from(command.strip_prefix("join ")?);
         let peers = lines.map(|line| line.strip_prefix("peer ").map(str::to_owned));
         Some(Self::Join { peers: peers.collect::<Option<_>>()?, token })
     }

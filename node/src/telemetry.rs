@@ -1,6 +1,6 @@
 //! Logging to standard error, as text or JSON.
 
-mod request;
+mod request_context;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -11,8 +11,8 @@ use tessera_core::settings::Settings;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::util::TryInitError;
 
-use self::request::WithRequest;
-pub use self::request::{RequestLogContext, request_span};
+use self::request_context::WithRequest;
+pub use self::request_context::{RequestLogContext, request_span};
 use crate::config::{LogFormat, LogSection, is_log_level};
 
 /// How often the replicated log levels are checked.
@@ -68,7 +68,7 @@ pub(crate) async fn watch_log_levels(own: String, configuration: impl Fn() -> Ar
     let mut active = own.clone();
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let requested = levels(&own, &configuration().settings);
+        let requested = merge_levels(&own, &configuration().settings);
         if requested != active {
             match EnvFilter::try_new(&requested) {
                 Ok(filter) => reload(filter),
@@ -80,7 +80,7 @@ pub(crate) async fn watch_log_levels(own: String, configuration: impl Fn() -> Ar
 }
 
 /// Appends the replicated levels to the node's own. For the same target, the later directive wins.
-fn levels(own: &str, settings: &Settings) -> String {
+fn merge_levels(own: &str, settings: &Settings) -> String {
     let mut levels = own.to_owned();
     for (key, _) in settings.iter() {
         let Some(level) = settings.text(key.as_str()).filter(|level| is_log_level(level)) else { continue };
@@ -112,7 +112,7 @@ mod tests {
             let setting = SettingV1 { value, kind: Box::default(), description: Box::default() };
             settings.insert(key.into(), Arc::new(setting));
         }
-        assert_eq!(levels("info", &settings), "info,warn,tessera_raft=debug");
+        assert_eq!(merge_levels("info", &settings), "info,warn,tessera_raft=debug");
     }
 
     #[test]

@@ -27,7 +27,7 @@ use zeroize::Zeroizing;
 use crate::file;
 
 /// Certificates are backdated to allow for clock skew on freshly installed machines.
-const BACKDATED: Duration = Duration::DAY;
+const BACKDATE_BY: Duration = Duration::DAY;
 const CA_VALIDITY: Duration = Duration::days(3650);
 const NODE_VALIDITY: Duration = Duration::days(825);
 /// A node warns at startup if its certificate expires within this many days.
@@ -121,7 +121,7 @@ impl IssuedCertificate {
 fn params(validity: Duration, common_name: String) -> CertificateParams {
     let now = OffsetDateTime::now_utc();
     let mut params = CertificateParams::default();
-    params.not_before = now.saturating_sub(BACKDATED);
+    params.not_before = now.saturating_sub(BACKDATE_BY);
     params.not_after = now.saturating_add(validity);
     params.distinguished_name = rcgen::DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, common_name);
@@ -153,11 +153,11 @@ pub fn new_node(
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages =
         vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-    params.subject_alt_names = vec![dns(&name)?, dns(&member_name(cluster_id))?];
+    params.subject_alt_names = vec![dns_san(&name)?, dns_san(&member_name(cluster_id))?];
     for host in hosts {
         params.subject_alt_names.push(match host.parse::<IpAddr>() {
             Ok(address) => SanType::IpAddress(address),
-            Err(_) => dns(host)?,
+            Err(_) => dns_san(host)?,
         });
     }
     let key = KeyPair::generate()?;
@@ -198,9 +198,9 @@ fn p256_to_pkcs8(key: &[u8]) -> Vec<u8> {
     element(0x30, &content)
 }
 
-fn dns(name: &str) -> Result<SanType, IssueError> {
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
-    if name.is_empty() || name.len() > 253 || !name.chars().all(legal) {
+fn dns_san(name: &str) -> Result<SanType, IssueError> {
+    let is_dns_char = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
+    if name.is_empty() || name.len() > 253 || !name.chars().all(is_dns_char) {
         return Err(IssueError::Host(name.to_owned()));
     }
     name.try_into().map(SanType::DnsName).map_err(|_| IssueError::Host(name.to_owned()))
@@ -255,7 +255,7 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
     };
     check_chain(files, roots, &chain)?;
     let expected = node_name(cluster_id, node_id);
-    if !names(node).contains(&expected) {
+    if !dns_names(node).contains(&expected) {
         return Err(TlsError::WrongNode { certificate: files.certificate.clone(), expected });
     }
     let days_left = days_left(node).min(days_left(&ca));
@@ -309,7 +309,7 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
     let chain = certificates(certificate, &certificate_pem)?;
     check_key(certificate, private_key, &chain, &private_key_pem)?;
     let days_left = chain.first().map_or(0, days_left);
-    let hosts = chain.first().map(names).unwrap_or_default();
+    let hosts = chain.first().map(dns_names).unwrap_or_default();
     let expires_at = chain.first().and_then(expires_at);
     Ok(ServerTls { certificate_pem, private_key_pem, days_left, expires_at, hosts })
 }
@@ -359,7 +359,7 @@ fn check_chain(
 }
 
 /// Returns the DNS names of a certificate; none if it cannot be parsed.
-fn names(certificate: &CertificateDer<'_>) -> Vec<String> {
+fn dns_names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else { return Vec::new() };
     let Ok(Some(names)) = parsed.subject_alternative_name() else { return Vec::new() };
     let dns = |name: &GeneralName<'_>| {
@@ -517,11 +517,11 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         let (one, two) = (fixture(&ca, CLUSTER, 1), fixture(&ca, CLUSTER, 2));
         assert!(matches!(load(&one.files, CLUSTER, 2), Err(TlsError::WrongNode { .. })));
         assert!(matches!(load(&one.files, "other", 1), Err(TlsError::WrongNode { .. })));
-        let crossed = TlsFiles { private_key: two.files.private_key, ..one.files.clone() };
-        assert!(matches!(load(&crossed, CLUSTER, 1), Err(TlsError::KeyMismatch { .. })));
+        let mismatched = TlsFiles { private_key: two.files.private_key, ..one.files.clone() };
+        assert!(matches!(load(&mismatched, CLUSTER, 1), Err(TlsError::KeyMismatch { .. })));
         let foreign = fixture(&new_ca(CLUSTER).unwrap(), CLUSTER, 1);
-        let crossed = TlsFiles { ca: foreign.files.ca, ..one.files.clone() };
-        assert!(matches!(load(&crossed, CLUSTER, 1), Err(TlsError::Untrusted { .. })));
+        let mismatched = TlsFiles { ca: foreign.files.ca, ..one.files.clone() };
+        assert!(matches!(load(&mismatched, CLUSTER, 1), Err(TlsError::Untrusted { .. })));
         let swapped = TlsFiles { certificate: one.files.private_key.clone(), ..one.files };
         assert!(matches!(load(&swapped, CLUSTER, 1), Err(TlsError::NotPem { .. })));
     }

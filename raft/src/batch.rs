@@ -11,7 +11,7 @@ use tessera_core::audit::HistoryRowOf;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Txn, TxnId};
 
-use crate::codec::reader::{MalformedInput, Reader};
+use crate::codec::zero_copy::{MalformedInput, Reader};
 use crate::codec::{self, CodecError, EnvelopeKind};
 
 /// Large enough to encode a login command without reallocating.
@@ -115,7 +115,7 @@ impl<'a> ParsedCommand<'a> {
         };
         let mut reader = Reader::new(fields);
         let (id, acked_below, now, expects, writes, count): (_, _, _, _, _, u64) = reader.next()?;
-        let rows = (0..count).map(|_| reader.encoded::<HistoryRowOf<Text>>()).collect::<Result<_, _>>()?;
+        let rows = (0..count).map(|_| reader.next_raw::<HistoryRowOf<Text>>()).collect::<Result<_, _>>()?;
         reader.decode_exact::<()>()?;
         let txn = Txn { now, expects, writes, history: Vec::new() };
         Ok(Self { command: Command::Txn { id, acked_below, txn }, rows })

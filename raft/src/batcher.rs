@@ -19,15 +19,15 @@ use tokio::sync::{Semaphore, SemaphorePermit, mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
 use crate::batch::{Batch, CommandReply};
-use crate::clock::Clock;
-use crate::fault::{self, Step};
-use crate::health::Health;
+use crate::cluster_time::Clock;
+use crate::coalescing_queue::{PushError, Reader, WakeGuard, Writer, queue};
+use crate::fault_injection::{self, Step};
 use crate::histogram::{self, Histogram, Latency};
-use crate::job::spawn_critical;
-use crate::latency::IN_FLIGHT_MAX;
 use crate::proto::forward_reply::Reply;
-use crate::queue::{PushError, Reader, WakeGuard, Writer, queue};
 use crate::raft_metrics::wait_until;
+use crate::readiness::Health;
+use crate::round_trip::IN_FLIGHT_MAX;
+use crate::supervisor::spawn_critical;
 use crate::type_config::{BatchReply, NodeId, TypeConfig};
 use crate::{codec, proto};
 
@@ -102,7 +102,7 @@ pub(crate) struct BatchCounters {
     pub(crate) bytes: AtomicU64,
     pub(crate) refused: AtomicU64,
     pub(crate) unknown: AtomicU64,
-    pub(crate) times: Latency,
+    pub(crate) latency: Latency,
     pub(crate) sizes: Histogram,
 }
 
@@ -204,7 +204,7 @@ impl Worker {
                 permit = self.next_permit(last_started + interval.unwrap_or_default()), if interval.is_some() => {
                     let Some(permit) = permit else { break };
                     last_started = Instant::now();
-                    in_flight.push(self.propose(self.take(), permit));
+                    in_flight.push(self.propose(self.take_batch(), permit));
                 }
             }
         }
@@ -227,11 +227,11 @@ impl Worker {
     }
 
     /// Dequeues up to one batch of commands, dropping those whose submitter has gone away.
-    fn take(&self) -> Vec<Proposal> {
-        let mut taken =
+    fn take_batch(&self) -> Vec<Proposal> {
+        let mut batch =
             self.proposals.take(MAX_BATCH_COMMANDS, MAX_BATCH_BYTES, |proposal| proposal.command.len());
-        taken.retain(|proposal| !proposal.responder.is_abandoned());
-        taken
+        batch.retain(|proposal| !proposal.responder.is_abandoned());
+        batch
     }
 
     async fn propose(&self, proposals: Vec<Proposal>, _permit: SemaphorePermit<'_>) {
@@ -244,7 +244,7 @@ impl Worker {
             }
             return;
         }
-        fault::maybe_panic(Step::Batch);
+        fault_injection::maybe_panic(Step::Batch);
         let started = Instant::now();
         let (commands, responders): (Vec<_>, Vec<_>) =
             proposals.into_iter().map(|proposal| (proposal.command, proposal.responder)).unzip();
@@ -262,8 +262,8 @@ impl Worker {
             respond_all(responders, None, &self.counters);
             return;
         };
-        let reply = timeout(BATCH_TIMEOUT, outcome(&self.raft, result)).await.ok().flatten();
-        self.counters.times.add(started.elapsed());
+        let reply = timeout(BATCH_TIMEOUT, wait_for_replies(&self.raft, result)).await.ok().flatten();
+        self.counters.latency.add(started.elapsed());
         respond_all(responders, reply, &self.counters);
     }
 }
@@ -273,19 +273,19 @@ type WriteError = openraft::error::ClientWriteError<NodeId, <TypeConfig as openr
 
 /// Waits for the replies to a batch. `ForwardToLeader` also counts as an unknown outcome: the entry may have been
 /// appended, and in a five-node cluster a later leader may still commit it.
-async fn outcome(
+async fn wait_for_replies(
     raft: &Raft<TypeConfig>,
     result: oneshot::Receiver<Result<WriteResult, WriteError>>,
 ) -> Option<BatchReply> {
     tokio::pin!(result);
     let mut metrics = raft.server_metrics();
-    let answered = tokio::select! {
-        answered = &mut result => answered,
+    let response = tokio::select! {
+        response = &mut result => response,
         _ = wait_until(&mut metrics, |metrics| metrics.state != ServerState::Leader) => {
             timeout(DEPOSED_GRACE, result).await.ok()?
         }
     };
-    Some(answered.ok()?.ok()?.data)
+    Some(response.ok()?.ok()?.data)
 }
 
 fn respond_all(responders: Vec<Responder>, reply: Option<BatchReply>, counters: &BatchCounters) {

@@ -91,8 +91,8 @@ impl PagedMap {
     /// Iterates over the entries in order, starting at `key`.
     pub(crate) fn iter_from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Entry<'a>> + use<'a> {
         let (page, following) = Pages::seek(&self.root, key);
-        let here = page.get(page::entry_range(page, key).start..).unwrap_or_default();
-        Entries(here).chain(prefetched(following).flat_map(Entries))
+        let first_entries = page.get(page::entry_range(page, key).start..).unwrap_or_default();
+        Entries(first_entries).chain(prefetched(following).flat_map(Entries))
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = Entry<'_>> {
@@ -193,7 +193,7 @@ impl Branch {
         self.children.insert(at + 1, child);
         let half = self.children.len() / 2;
         let children = (self.children.len() > CHILDREN_MAX).then(|| self.children.split_off(half));
-        Arc::make_mut(&mut self.separators).change(|separators| {
+        Arc::make_mut(&mut self.separators).modify(|separators| {
             separators.insert(at, separator);
             let next = children.map(|children| Node::branch(separators.split_off(half), children))?;
             Some((separators.pop()?, next))
@@ -208,7 +208,7 @@ impl Branch {
         };
         let Some(joined) = child.merged(separator, next) else { return false };
         self.children.splice(at..at + 2, [joined]);
-        Arc::make_mut(&mut self.separators).change(|separators| separators.remove(at));
+        Arc::make_mut(&mut self.separators).modify(|separators| separators.remove(at));
         true
     }
 }
@@ -256,14 +256,14 @@ impl<'a> Iterator for Pages<'a> {
 /// are short.
 fn prefetched<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = &'a [u8]> {
     let mut window = Vec::new().into_iter();
-    let mut ahead = 1;
+    let mut window_size = 1;
     iter::from_fn(move || {
         if window.len() == 0 {
-            let next: Vec<&[u8]> = pages.by_ref().take(ahead).collect();
+            let next: Vec<&[u8]> = pages.by_ref().take(window_size).collect();
             let lines = next.iter().flat_map(|page| page.iter().step_by(CACHE_LINE_BYTES));
             black_box(lines.fold(0, |all, byte| all ^ byte));
             window = next.into_iter();
-            ahead = PREFETCH_PAGES.min(2 * ahead);
+            window_size = PREFETCH_PAGES.min(2 * window_size);
         }
         window.next()
     })

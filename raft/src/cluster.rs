@@ -4,10 +4,10 @@
 //! HTTP cannot starve them. No openraft, sled or tonic type is exposed.
 
 mod admission;
-mod maintenance;
+mod background_tasks;
+mod integrity_checks;
 mod metrics;
 mod open;
-mod verify;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,32 +27,32 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::config::StoreConfig;
 use crate::context::NodeContext;
+use crate::format_level::FIRST_LEVEL;
 use crate::history::HistoryReader;
-use crate::level::FIRST_LEVEL;
-use crate::lock::locked;
 use crate::membership::MembershipManager;
+use crate::mutex::locked;
 use crate::raft_metrics::{is_running, server_metrics, wait_until};
 use crate::state_machine::AppliedPosition;
 use crate::type_config::NodeId;
-use crate::{checkpoint, proto};
+use crate::{divergence_check, proto};
 
 pub use crate::{
-    checkpoint::{ComparedState, StateCheckpoint},
     config::{InvalidConfig, NodeTls, SnapshotPolicy},
     disk::DiskSpace,
+    divergence_check::{ComparedState, StateCheckpoint},
     histogram::Distribution,
     history::{ChainError, ChainHash, HistoryError, HistoryHead},
-    identity::{IdentityError, RandomId},
+    identity_file::{IdentityError, RandomId},
     membership::{ClusterError, PROMOTION_LAG},
     proposer::CommitError,
     state::State,
     status::{LocalStatus, NodeStatus, Role, StoreDistributions, StoreMetrics},
-    transport::join::{JoinDecision, JoinRequest},
+    transport::join_queue::{JoinDecision, JoinRequest},
     type_config::Member,
 };
 pub use admission::JoinResponse;
+pub use integrity_checks::HistoryCheck;
 pub use open::OpenError;
-pub use verify::HistoryCheck;
 
 const BARRIER_RETRY: Duration = Duration::from_millis(50);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
@@ -145,16 +145,16 @@ impl Store {
         let inner = &self.inner;
         inner.counters.commits.fetch_add(1, Ordering::Relaxed);
         let started = Instant::now();
-        let committed = inner.sessions.commit(txn, deadline.min(started + inner.config.commit_timeout)).await;
-        inner.counters.times.add_time(started.elapsed());
-        let counter = match &committed {
+        let result = inner.sessions.commit(txn, deadline.min(started + inner.config.commit_timeout)).await;
+        inner.counters.latency.add_duration(started.elapsed());
+        let counter = match &result {
             Ok(Outcome::Conflict(..)) => &inner.counters.conflicts,
             Ok(Outcome::Duplicate(_)) => &inner.counters.duplicates,
-            Ok(_) => return committed,
+            Ok(_) => return result,
             Err(_) => &inner.counters.failures,
         };
         counter.fetch_add(1, Ordering::Relaxed);
-        committed
+        result
     }
 
     /// Performs a linearizable read: the returned state includes everything committed before this call.
@@ -192,8 +192,8 @@ impl Store {
         self.view_after_wait(&timeout_at(deadline, wait_until(&mut applied, caught_up)).await)
     }
 
-    fn view_after_wait(&self, reached: &Result<bool, Elapsed>) -> Result<Arc<State>, CommitError> {
-        match reached {
+    fn view_after_wait(&self, wait_result: &Result<bool, Elapsed>) -> Result<Arc<State>, CommitError> {
+        match wait_result {
             Ok(true) => Ok(self.view()),
             Ok(false) => Err(CommitError::Stopping),
             Err(_) => Err(CommitError::Unavailable),
@@ -227,7 +227,7 @@ impl Store {
     /// Returns the disk space of the data directory, if available.
     #[must_use]
     pub fn disk_space(&self) -> Option<DiskSpace> {
-        DiskSpace::of(&self.inner.config.data_dir).ok()
+        DiskSpace::for_path(&self.inner.config.data_dir).ok()
     }
 
     /// Returns true if Raft is running. It stops permanently after a storage error or a panic.
@@ -263,7 +263,7 @@ impl Store {
             electing: !metrics.state.is_leader() && inner.timers.is_electing(inner.config.commit_timeout),
             running: self.is_running(),
             checkpoint: inner.divergence.checkpoints.newest(),
-            diverged_from: inner.divergence.checkpoints.diverged(),
+            diverged_from: inner.divergence.checkpoints.diverged_nodes(),
             supported_level: inner.config.format_level,
             format_level: inner.published.format_level(),
         }
@@ -277,9 +277,9 @@ impl Store {
             .nodes()
             .map(|(id, info)| {
                 let (id, address, peers) = (*id, info.raft_addr.clone(), self.inner.peers.clone());
-                let own = (id == self.inner.node).then(|| self.inner.status_reply());
+                let local_reply = (id == self.inner.node).then(|| self.inner.status_reply());
                 let pending = self.runtime.handle.spawn(async move {
-                    match own {
+                    match local_reply {
                         Some(reply) => Some(reply),
                         None => timeout(STATUS_TIMEOUT, peers.node_status(id, &address)).await.ok()?.ok(),
                     }
@@ -287,25 +287,25 @@ impl Store {
                 (id, info.clone(), members.voter_ids().any(|voter| voter == id), pending)
             })
             .collect();
-        let mut answers = Vec::with_capacity(pending.len());
+        let mut statuses = Vec::with_capacity(pending.len());
         for (id, member, voter, pending) in pending {
-            answers.push(node_status(id, member, voter, pending.await.ok().flatten()));
+            statuses.push(node_status(id, member, voter, pending.await.ok().flatten()));
         }
-        let head = answers.iter().map(|node| node.last_log_index).max().unwrap_or_default();
-        let leaders = answers.iter().filter(|node| node.role == Some(Role::Leader));
+        let head = statuses.iter().map(|node| node.last_log_index).max().unwrap_or_default();
+        let leaders = statuses.iter().filter(|node| node.role == Some(Role::Leader));
         let newest_term = leaders.map(|node| node.term).max().unwrap_or_default();
-        for node in &mut answers {
+        for node in &mut statuses {
             // A leader whose disk hangs does not learn that it has been replaced.
             if node.role == Some(Role::Leader) && node.term < newest_term {
                 node.role = Some(Role::Follower);
             }
             node.lag = if node.reachable { head.saturating_sub(node.applied_index) } else { 0 };
         }
-        answers
+        statuses
     }
 
     /// Sets an opaque string to include in this node's status replies.
-    pub fn announce(&self, text: String) {
+    pub fn set_announcement(&self, text: String) {
         self.inner.announcement.store(Arc::new(text));
     }
 
@@ -376,13 +376,13 @@ impl Store {
             tracing::error!("the Raft core has panicked");
         }
         let (history, runtime) = (self.inner.history.clone(), self.runtime.take());
-        let ended = tokio::task::spawn_blocking(move || {
+        let flush_task = tokio::task::spawn_blocking(move || {
             if let Some(runtime) = runtime {
                 runtime.shutdown_timeout(STOP_TIMEOUT);
             }
             history.flush()
         });
-        if let Ok(Err(error)) = ended.await {
+        if let Ok(Err(error)) = flush_task.await {
             tracing::warn!(error = %error, "failed to flush the audit log at shutdown");
         }
     }
@@ -430,7 +430,7 @@ fn node_status(id: NodeId, member: Member, voter: bool, reply: Option<proto::Nod
     let reachable = reply.is_some();
     let reply = reply.unwrap_or_default();
     let checkpoint =
-        checkpoint::from_status_reply(&reply).ok().and_then(|checkpoints| checkpoints.last().copied());
+        divergence_check::from_status_reply(&reply).ok().and_then(|checkpoints| checkpoints.last().copied());
     let role = match reply.role() {
         Wire::Leader => Some(Role::Leader),
         Wire::Follower => Some(Role::Follower),

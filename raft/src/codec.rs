@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
-pub(crate) mod reader;
+pub(crate) mod zero_copy;
 
 /// First byte of every envelope.
 const MAGIC: u8 = 0x7E;
@@ -57,8 +57,8 @@ pub enum CodecError {
     TrailingBytes { expected: usize, consumed: usize },
 }
 
-impl From<reader::MalformedInput> for CodecError {
-    fn from(_: reader::MalformedInput) -> Self {
+impl From<zero_copy::MalformedInput> for CodecError {
+    fn from(_: zero_copy::MalformedInput) -> Self {
         Self::Malformed
     }
 }
@@ -211,9 +211,9 @@ mod tests {
 
     #[test]
     fn envelopes_match_golden_bytes() {
-        for (kind, frozen) in GOLDEN {
-            assert_eq!(encode(kind, &(1u8, "ab")).unwrap(), unhex(frozen), "{kind:?}");
-            assert_eq!(decode::<(u8, String)>(kind, &unhex(frozen)).unwrap(), (1, "ab".to_owned()));
+        for (kind, golden) in GOLDEN {
+            assert_eq!(encode(kind, &(1u8, "ab")).unwrap(), unhex(golden), "{kind:?}");
+            assert_eq!(decode::<(u8, String)>(kind, &unhex(golden)).unwrap(), (1, "ab".to_owned()));
         }
     }
 
@@ -223,9 +223,9 @@ mod tests {
             configs: vec![vec![1, 2, 3], vec![2, 3, 300]],
             nodes: vec![(1, "a:1".to_owned(), "u".to_owned()), (300, "b:2".to_owned(), String::new())],
         };
-        let frozen = "7e0102000751cd5d1b0000000203010203030203fb2c01020103613a310175fb2c0103623a3200";
-        assert_eq!(encode(EnvelopeKind::Membership, &members).unwrap(), unhex(frozen));
-        assert_eq!(decode::<MembershipV1>(EnvelopeKind::Membership, &unhex(frozen)).unwrap(), members);
+        let golden = "7e0102000751cd5d1b0000000203010203030203fb2c01020103613a310175fb2c0103623a3200";
+        assert_eq!(encode(EnvelopeKind::Membership, &members).unwrap(), unhex(golden));
+        assert_eq!(decode::<MembershipV1>(EnvelopeKind::Membership, &unhex(golden)).unwrap(), members);
     }
 
     #[test]
@@ -250,18 +250,18 @@ mod tests {
     #[test]
     fn errors_report_expected_and_actual_values() {
         let good = encode(EnvelopeKind::Batch, &5u8).unwrap();
-        let with = |at: usize, value: u8| {
+        let with_byte = |at: usize, value: u8| {
             let mut bytes = good.clone();
             bytes[at] = value;
             bytes
         };
-        assert_rejected(&with(0, 0x11), "expected magic byte 0x7e, found 0x11");
-        assert_rejected(&with(1, 9), "expected format version 1, found 9");
-        assert_rejected(&with(2, 4), "expected kind 1 (Batch), found kind 4");
-        assert_rejected(&with(2, 200), "expected kind 1 (Batch), found kind 200");
-        assert_rejected(&with(3, 1), "expected flags 0, found 0x01");
-        assert_rejected(&with(8, 2), "expected a body of 2 bytes, found 1 bytes");
-        assert_rejected(&with(11, 0xff), "body of 4278190081 bytes exceeds the limit of 67108864");
+        assert_rejected(&with_byte(0, 0x11), "expected magic byte 0x7e, found 0x11");
+        assert_rejected(&with_byte(1, 9), "expected format version 1, found 9");
+        assert_rejected(&with_byte(2, 4), "expected kind 1 (Batch), found kind 4");
+        assert_rejected(&with_byte(2, 200), "expected kind 1 (Batch), found kind 200");
+        assert_rejected(&with_byte(3, 1), "expected flags 0, found 0x01");
+        assert_rejected(&with_byte(8, 2), "expected a body of 2 bytes, found 1 bytes");
+        assert_rejected(&with_byte(11, 0xff), "body of 4278190081 bytes exceeds the limit of 67108864");
         assert_rejected(&good[..5], "expected an envelope of 12 bytes, found 5 bytes");
         let longer = encode(EnvelopeKind::Batch, &(5u8, 6u8)).unwrap();
         assert_rejected(&longer, "trailing data: decoded only 1 of 2 bytes");

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use thiserror::Error;
 
+use crate::format_level::FORMAT_LEVEL;
 use crate::ids::parse_cluster_id;
-use crate::level::FORMAT_LEVEL;
 use crate::type_config::ClusterId;
 
 #[derive(Clone, Debug)]
@@ -194,14 +194,14 @@ mod tests {
 
     #[test]
     fn all_problems_are_reported() {
-        let mut wrong = config();
-        wrong.node_id = 0;
-        wrong.threads = 0;
-        wrong.cluster_id = "x".into();
-        wrong.timing = Timing { heartbeat_ms: 100, election_min_ms: 100, election_max_ms: 100 };
-        wrong.session_idle = Duration::from_secs(5);
-        wrong.checkpoint_interval = Duration::ZERO;
-        assert_eq!(wrong.validate().unwrap_err().problems.len(), 7);
+        let mut invalid = config();
+        invalid.node_id = 0;
+        invalid.threads = 0;
+        invalid.cluster_id = "x".into();
+        invalid.timing = Timing { heartbeat_ms: 100, election_min_ms: 100, election_max_ms: 100 };
+        invalid.session_idle = Duration::from_secs(5);
+        invalid.checkpoint_interval = Duration::ZERO;
+        assert_eq!(invalid.validate().unwrap_err().problems.len(), 7);
     }
 
     #[test]

@@ -9,26 +9,26 @@ use openraft::{Raft, ServerState};
 use tokio::sync::mpsc;
 
 use crate::batcher::Batcher;
-use crate::checkpoint::DivergenceChecker;
-use crate::clock::Clock;
+use crate::client_sessions::Sessions;
+use crate::cluster_time::Clock;
 use crate::config::StoreConfig;
+use crate::divergence_check::DivergenceChecker;
 use crate::election::ElectionTimers;
-use crate::health::Health;
+use crate::format_level::VERSION;
 use crate::histogram::Histogram;
 use crate::history::History;
-use crate::identity::NodeIdentity;
-use crate::level::VERSION;
+use crate::identity_file::NodeIdentity;
 use crate::log_store::LogReader;
 use crate::membership::MembershipManager;
 use crate::proposer::Proposer;
 use crate::proto;
 use crate::read_index::ReadIndexBatcher;
-use crate::sessions::Sessions;
+use crate::readiness::Health;
 use crate::snapshot::SnapshotDir;
 use crate::state_machine::PublishedState;
 use crate::transport::client::Peers;
 use crate::transport::forward_client::Forwarder;
-use crate::transport::join::{JoinQueue, JoinRequest};
+use crate::transport::join_queue::{JoinQueue, JoinRequest};
 use crate::type_config::{ClusterId, Member, NodeId, TypeConfig};
 use crate::wal::WalMetrics;
 
@@ -74,7 +74,7 @@ pub(crate) struct CommitCounters {
     pub(crate) conflicts: AtomicU64,
     pub(crate) duplicates: AtomicU64,
     pub(crate) failures: AtomicU64,
-    pub(crate) times: Histogram,
+    pub(crate) latency: Histogram,
 }
 
 impl NodeContext {
@@ -93,8 +93,8 @@ impl NodeContext {
             applied_index: metrics.last_applied.map_or(0, |id| id.index),
             snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
             version: VERSION.to_owned(),
-            checkpoints: self.divergence.checkpoints.own().into_iter().map(Into::into).collect(),
-            diverged_from: self.divergence.checkpoints.diverged(),
+            checkpoints: self.divergence.checkpoints.local_digests().into_iter().map(Into::into).collect(),
+            diverged_from: self.divergence.checkpoints.diverged_nodes(),
             level: self.config.format_level,
             announcement: self.announcement.load().to_string(),
             stalled: self.health.is_stalled(),

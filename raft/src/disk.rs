@@ -24,7 +24,7 @@ pub(crate) fn is_fd_exhaustion(error: &io::Error) -> bool {
 
 impl DiskSpace {
     /// Queries the file system containing `dir`, or its nearest existing ancestor.
-    pub fn of(dir: &Path) -> io::Result<Self> {
+    pub fn for_path(dir: &Path) -> io::Result<Self> {
         let existing = dir.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
         let disk = statvfs(existing)?;
         let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
@@ -58,9 +58,9 @@ mod tests {
     #[test]
     fn missing_directory_uses_parent_file_system() {
         let dir = tempfile::tempdir().unwrap();
-        let space = DiskSpace::of(&dir.path().join("a/b")).unwrap();
+        let space = DiskSpace::for_path(&dir.path().join("a/b")).unwrap();
         assert!(space.total > 0 && space.free <= space.total, "{space:?}");
-        assert_eq!(space.total, DiskSpace::of(dir.path()).unwrap().total);
+        assert_eq!(space.total, DiskSpace::for_path(dir.path()).unwrap().total);
     }
 
     #[test]

@@ -24,10 +24,10 @@ use tessera_core::state::StateRead;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tonic::Status;
 
-use crate::clock::Clock;
+use crate::cluster_time::Clock;
 use crate::config::Timing;
-use crate::health::Health;
 use crate::raft_metrics::{ServerMetrics, is_running, last_log_id, server_metrics, wait_until};
+use crate::readiness::Health;
 use crate::state_machine::PublishedState;
 use crate::transport::client::{Peers, VoteTransport};
 use crate::type_config::{LogId, Membership, NodeId, TypeConfig, Vote};
@@ -278,8 +278,8 @@ pub(crate) async fn campaign_for_transfer(
     peers.set_transfer_source(Some(previous_vote));
     while Instant::now() < deadline {
         let metrics = server_metrics(&raft);
-        let other = metrics.current_leader.is_some_and(|leader| leader != from && leader != node);
-        if metrics.state == ServerState::Leader || other || raft.trigger().elect().await.is_err() {
+        let other_won = metrics.current_leader.is_some_and(|leader| leader != from && leader != node);
+        if metrics.state == ServerState::Leader || other_won || raft.trigger().elect().await.is_err() {
             break;
         }
         let mut changed = raft.server_metrics();

@@ -45,7 +45,7 @@ impl Histogram {
     }
 
     /// Records a duration in microseconds.
-    pub(crate) fn add_time(&self, time: Duration) {
+    pub(crate) fn add_duration(&self, time: Duration) {
         self.add(u64::try_from(time.as_micros()).unwrap_or(u64::MAX));
     }
 
@@ -103,7 +103,7 @@ mod tests {
         let expected = Distribution { buckets: vec![(10, 2), (20, 4)], count: 6, sum: 1062 };
         assert_eq!(histogram.read(), expected);
         let times = Histogram::new(&LATENCY_BUCKETS_MICROS);
-        times.add_time(Duration::from_millis(1));
+        times.add_duration(Duration::from_millis(1));
         assert_eq!(times.read().buckets[2..4], [(500, 0), (1_000, 1)]);
     }
 }

@@ -21,19 +21,19 @@ use sha2::{Digest, Sha256};
 use tessera_core::audit::HistoryRow;
 use thiserror::Error;
 
-use self::block::{key, number_of, read_block};
-use self::index::Index;
+use self::block::{key, read_block, row_number};
 use self::open::OpenDatabase;
+use self::search_index::Index;
 use self::writer::Writer;
 use crate::blocking::{lower_priority, run_blocking};
 use crate::codec;
 use crate::disk::{FileError, io_error};
-use crate::lock::locked;
+use crate::mutex::locked;
 
 mod block;
-mod index;
 mod open;
 mod search;
+mod search_index;
 #[cfg(test)]
 mod tests;
 mod verify;
@@ -78,7 +78,7 @@ impl fmt::Debug for ChainedRow {
 }
 
 impl ChainedRow {
-    pub fn read(&self) -> Result<HistoryRow, HistoryError> {
+    pub fn decode(&self) -> Result<HistoryRow, HistoryError> {
         codec::decode_plain(&self.bytes).map_err(|_| HistoryError::CorruptRow(self.number))
     }
 }
@@ -237,14 +237,14 @@ impl History {
     /// Verifies rows from a peer against the hash chain and stores them synchronously. If any row fails, none is
     /// stored.
     pub fn insert_verified(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
-        self.call(|answer| Request::Insert(rows, answer))
+        self.call(|reply| Request::Insert(rows, reply))
     }
 
     /// Removes the rows up to `anchor`. They become invisible immediately and are deleted incrementally.
     ///
     /// Fails without removing anything if the stored row's hash differs from the anchor's.
     pub fn trim(&self, anchor: HistoryHead) -> Result<(), HistoryError> {
-        self.call(|answer| Request::Trim(anchor, answer))
+        self.call(|reply| Request::Trim(anchor, reply))
     }
 
     /// Waits until all queued rows are readable.
@@ -270,17 +270,17 @@ impl History {
         &self,
         request: impl FnOnce(SyncSender<Result<(), HistoryError>>) -> Request,
     ) -> Result<(), HistoryError> {
-        let (answer, answered) = sync_channel(1);
-        self.send_and_wake(request(answer))?;
-        answered.recv().map_err(|_| HistoryError::Closed)?
+        let (sender, receiver) = sync_channel(1);
+        self.send_and_wake(request(sender))?;
+        receiver.recv().map_err(|_| HistoryError::Closed)?
     }
 }
 
 impl Drop for History {
     fn drop(&mut self) {
         self.reader.index.stop();
-        if let Some((running, thread)) = self.indexer.take() {
-            drop(running);
+        if let Some((stop_tx, thread)) = self.indexer.take() {
+            drop(stop_tx);
             if thread.join().is_err() {
                 tracing::error!("the audit log indexer panicked");
             }
@@ -300,18 +300,18 @@ fn spawn_indexer(
     reader: HistoryReader,
     dir: &Path,
 ) -> Result<(SyncSender<()>, JoinHandle<()>), HistoryError> {
-    let (running, ended) = sync_channel(0);
+    let (stop_tx, stop_rx) = sync_channel(0);
     let work = move || {
         lower_priority();
-        while ended.recv_timeout(INDEX_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let done = reader.index.catch_up(&reader).and_then(|()| reader.index.maintain_files(&reader));
-            if let Err(error) = done {
+        while stop_rx.recv_timeout(INDEX_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            let result = reader.index.catch_up(&reader).and_then(|()| reader.index.maintain_files(&reader));
+            if let Err(error) = result {
                 tracing::debug!(error = %error, "failed to update the audit log index");
             }
         }
     };
     let thread = std::thread::Builder::new().name("history-index".to_owned()).spawn(work);
-    Ok((running, thread.map_err(io_error("start the indexer for", dir))?))
+    Ok((stop_tx, thread.map_err(io_error("start the indexer for", dir))?))
 }
 
 impl HistoryReader {
@@ -363,7 +363,7 @@ impl HistoryReader {
     /// Returns a decoded row, or `None` if it is missing or removed.
     pub fn row(&self, number: u64) -> Result<Option<HistoryRow>, HistoryError> {
         let row = self.range(number, number, 1)?.into_iter().next();
-        row.map(|row| row.read()).transpose()
+        row.map(|row| row.decode()).transpose()
     }
 
     /// Retries `read` if retention deleted a block mid-read, which would otherwise look like corruption.
@@ -380,7 +380,7 @@ impl HistoryReader {
     /// Returns the last block that starts at or before row `number`.
     fn block_at_or_before(&self, number: u64) -> Result<Option<Vec<ChainedRow>>, HistoryError> {
         let last_part = self.rows.range(..=key(number, u16::MAX)).next_back().transpose()?;
-        let Some(first) = last_part.and_then(|(key, _)| number_of(&key)) else {
+        let Some(first) = last_part.and_then(|(key, _)| row_number(&key)) else {
             return Ok(None);
         };
         let mut parts = self.rows.range(key(first, 0)..=key(first, u16::MAX));
@@ -396,7 +396,7 @@ impl HistoryReader {
             return Ok(None);
         }
         let next = catch_sled_panic(|| Ok(self.rows.range(key(first, 0)..).next().transpose()?))?;
-        let next = next.and_then(|(key, _)| number_of(&key));
+        let next = next.and_then(|(key, _)| row_number(&key));
         let last = next.map_or(head, |next| head.min(next.saturating_sub(1)));
         // The range is empty if the row has arrived in the meantime.
         Ok((first <= last).then_some(first..=last))
@@ -413,20 +413,20 @@ impl HistoryReader {
     }
 
     /// Returns the last row of the contiguous run that follows row `last`.
-    fn last_contiguous_after(&self, complete: u64) -> Result<u64, HistoryError> {
-        let mut complete = complete;
+    fn last_contiguous_after(&self, last: u64) -> Result<u64, HistoryError> {
+        let mut last = last;
         loop {
-            let next = complete.saturating_add(1);
+            let next = last.saturating_add(1);
             let rows = self.range(next, u64::MAX, BATCH_ROWS)?;
             let more = rows.len() == BATCH_ROWS;
             for row in rows {
-                if row.number != complete.saturating_add(1) {
-                    return Ok(complete);
+                if row.number != last.saturating_add(1) {
+                    return Ok(last);
                 }
-                complete = row.number;
+                last = row.number;
             }
             if !more {
-                return Ok(complete);
+                return Ok(last);
             }
         }
     }

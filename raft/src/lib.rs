@@ -1,43 +1,42 @@
 //! Tessera's replicated store.
 
-pub mod archive;
+pub mod backup_archive;
 #[doc(hidden)]
 pub mod batch;
 mod batcher;
 pub mod blocking;
 mod btree;
-mod checkpoint;
-mod clock;
+mod client_sessions;
 pub mod cluster;
+mod cluster_time;
+mod coalescing_queue;
 #[doc(hidden)]
 pub mod codec;
 pub mod config;
 mod context;
 pub mod disk;
+mod divergence_check;
 mod election;
 mod error_chain;
-mod fault;
-mod health;
+mod fault_injection;
+pub mod format_level;
 mod histogram;
 #[doc(hidden)]
 pub mod history;
 mod history_repair;
-mod identity;
+mod identity_file;
 mod ids;
-pub mod job;
-mod latency;
-pub mod level;
-mod lock;
 #[doc(hidden)]
 pub mod log_store;
 mod membership;
+mod mutex;
 mod proposer;
-mod queue;
 mod raft_metrics;
 mod read_index;
+mod readiness;
 pub mod restore;
+mod round_trip;
 mod server;
-mod sessions;
 #[doc(hidden)]
 pub mod snapshot;
 #[doc(hidden)]
@@ -46,6 +45,7 @@ pub mod state;
 pub mod state_machine;
 mod state_snapshot;
 mod status;
+pub mod supervisor;
 mod transport;
 #[doc(hidden)]
 pub mod type_config;

@@ -24,8 +24,8 @@ use thiserror::Error;
 use tokio::sync::oneshot;
 
 use crate::codec::{self, CodecError, EnvelopeKind, MembershipV1};
-use crate::fault::{self, Step};
-use crate::lock::locked;
+use crate::fault_injection::{self, Step};
+use crate::mutex::locked;
 use crate::type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote};
 use crate::wal::{
     Completion, EntryKind, EntryRecord, OpenError, VoteRecord, Wal, WalConfig, WalFailure, WalMetrics,
@@ -186,7 +186,7 @@ impl LogStore {
     }
 
     /// Builds the early replication request for `entry`, if it is a batch proposed by this node as the current leader.
-    fn request_for(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
+    fn early_request(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
         let vote = cache.leader_vote(self.reader.node)?;
         let is_own_batch =
             entry.log_id.leader_id == vote.leader_id && matches!(entry.payload, EntryPayload::Normal(_));
@@ -354,13 +354,13 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        fault::maybe_panic(Step::Append);
+        fault_injection::maybe_panic(Step::Append);
         let (mut records, mut ahead) = (Vec::new(), None);
         {
             let mut cache = locked(&self.reader.cache);
             for entry in entries {
                 let log_id = entry.log_id;
-                ahead = ahead.or_else(|| self.request_for(&cache, &entry));
+                ahead = ahead.or_else(|| self.early_request(&cache, &entry));
                 let stored = entry_record(&entry)
                     .map_err(LogStoreError::from)
                     .and_then(|record| cache.push(entry).map(|()| record))

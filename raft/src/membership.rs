@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use crate::batcher::Batcher;
 use crate::config::Timing;
 use crate::election::transfer_timeout;
-use crate::identity::IdentityError;
+use crate::identity_file::IdentityError;
 use crate::log_store::LogReader;
 use crate::raft_metrics::{ServerMetrics, server_metrics, wait_until};
 use crate::transport::client::Peers;
@@ -124,13 +124,13 @@ impl MembershipManager {
         let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
         let metrics = server_metrics(&self.raft);
         let members = metrics.membership_config.membership();
-        if let Some(known) = members.get_node(&node) {
+        if let Some(existing) = members.get_node(&node) {
             // Allow retries after a lost response.
-            let same = *known == member;
+            let same = *existing == member;
             return if same { Ok(()) } else { Err(ClusterError::AlreadyAMember(node)) };
         }
-        let known = members.nodes().map(|(id, info)| (*id, info.raft_addr.as_str()));
-        let addresses: Vec<_> = known.chain([(node, member.raft_addr.as_str())]).collect();
+        let existing = members.nodes().map(|(id, info)| (*id, info.raft_addr.as_str()));
+        let addresses: Vec<_> = existing.chain([(node, member.raft_addr.as_str())]).collect();
         check_addresses(&addresses)?;
         self.change(ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))).await
     }
@@ -171,8 +171,8 @@ impl MembershipManager {
     pub(crate) async fn set_address(&self, node: NodeId, member: Member) -> Result<(), ClusterError> {
         let (_guard, members) = self.begin_change(&[node])?;
         let others = members.nodes().filter(|(id, _)| **id != node);
-        let known = others.map(|(id, info)| (*id, info.raft_addr.as_str()));
-        let addresses: Vec<_> = known.chain([(node, member.raft_addr.as_str())]).collect();
+        let existing = others.map(|(id, info)| (*id, info.raft_addr.as_str()));
+        let addresses: Vec<_> = existing.chain([(node, member.raft_addr.as_str())]).collect();
         check_addresses(&addresses)?;
         self.change(ChangeMembers::SetNodes(BTreeMap::from([(node, member)]))).await
     }

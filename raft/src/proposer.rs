@@ -46,7 +46,7 @@ pub(crate) enum Leader {
 }
 
 /// Reads the leader from openraft's metrics.
-pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
+pub(crate) fn current_leader(metrics: &ServerMetrics) -> Leader {
     match metrics.current_leader {
         Some(leader) if leader == metrics.id && metrics.state == ServerState::Leader => Leader::Local,
         Some(leader) if leader == metrics.id => Leader::Unknown,
@@ -60,7 +60,7 @@ pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
 
 /// Waits until the leader changes or Raft stops.
 async fn wait_for_leader_change(metrics: &mut watch::Receiver<ServerMetrics>, leader: &Leader) {
-    while metrics.changed().await.is_ok() && leader_of(&metrics.borrow_and_update()) == *leader {}
+    while metrics.changed().await.is_ok() && current_leader(&metrics.borrow_and_update()) == *leader {}
 }
 
 /// Proposes commands locally or forwards them to the leader.
@@ -86,18 +86,18 @@ impl Proposer {
             if metrics.has_changed().is_err() {
                 return Err(if unknown { CommitError::OutcomeUnknown } else { CommitError::Stopping });
             }
-            let leader = leader_of(&metrics.borrow_and_update());
+            let leader = current_leader(&metrics.borrow_and_update());
             let attempt = pin!(self.attempt(&leader, command.clone()));
-            let proposed = tokio::select! {
+            let outcome = tokio::select! {
                 biased;
-                proposed = timeout_at(deadline, attempt) => {
-                    proposed.unwrap_or(if leader == Leader::Unknown { BatchOutcome::NotLeader } else { BatchOutcome::Unknown })
+                outcome = timeout_at(deadline, attempt) => {
+                    outcome.unwrap_or(if leader == Leader::Unknown { BatchOutcome::NotLeader } else { BatchOutcome::Unknown })
                 }
                 // The command may be in the old leader's log. A retry is either deduplicated or applied for the first
                 // time.
                 () = wait_for_leader_change(&mut metrics, &leader) => BatchOutcome::Unknown,
             };
-            match proposed {
+            match outcome {
                 BatchOutcome::Reply(reply) => return Ok((reply, unknown)),
                 BatchOutcome::Busy if !unknown => return Err(CommitError::Busy),
                 BatchOutcome::Busy | BatchOutcome::NotLeader => {}
@@ -108,7 +108,8 @@ impl Proposer {
             }
             // Wait for a leader change or the retry delay.
             let _ =
-                timeout(RETRY_DELAY, wait_until(&mut metrics, |metrics| leader_of(metrics) != leader)).await;
+                timeout(RETRY_DELAY, wait_until(&mut metrics, |metrics| current_leader(metrics) != leader))
+                    .await;
         }
     }
 

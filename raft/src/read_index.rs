@@ -8,9 +8,9 @@ use openraft::Raft;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use crate::job::spawn_critical;
-use crate::proposer::{Leader, leader_of};
+use crate::proposer::{Leader, current_leader};
 use crate::raft_metrics::server_metrics;
+use crate::supervisor::spawn_critical;
 use crate::transport::forward_client::Forwarder;
 use crate::type_config::TypeConfig;
 
@@ -68,7 +68,7 @@ impl ReadIndexBatcher {
         Self::start(raft, move |raft| {
             let (local, forwarder) = (local.clone(), forwarder.clone());
             async move {
-                match leader_of(&server_metrics(&raft)) {
+                match current_leader(&server_metrics(&raft)) {
                     Leader::Local => local.index().await,
                     Leader::Remote(leader, info) => forwarder.read_index(leader, &info).await,
                     Leader::Unknown => None,
@@ -99,9 +99,9 @@ mod tests {
     async fn queued_readers_share_the_next_round() {
         let rounds = Arc::new(AtomicU64::new(0));
         let gate = Arc::new(Semaphore::new(0));
-        let (counted, opened) = (rounds.clone(), gate.clone());
+        let (task_rounds, task_gate) = (rounds.clone(), gate.clone());
         let (reads, task) = ReadIndexBatcher::new(move || {
-            let (rounds, gate) = (counted.clone(), opened.clone());
+            let (rounds, gate) = (task_rounds.clone(), task_gate.clone());
             async move {
                 let round = rounds.fetch_add(1, Ordering::SeqCst);
                 gate.acquire().await.unwrap().forget();

@@ -15,10 +15,10 @@ use std::sync::mpsc::sync_channel;
 use tessera_core::txn::{Outcome, Txn};
 use thiserror::Error;
 
-use crate::archive::{ArchiveError, ArchiveHeader, ArchiveReader};
+use crate::backup_archive::{ArchiveError, ArchiveHeader, ArchiveReader};
 use crate::disk::{FileError, io_error};
 use crate::history::{ChainedRow, History, HistoryError};
-use crate::identity::{IdentityError, NodeIdentity};
+use crate::identity_file::{IdentityError, NodeIdentity};
 use crate::ids::parse_cluster_id;
 use crate::snapshot::{SnapshotDir, SnapshotError};
 use crate::state::State;

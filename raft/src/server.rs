@@ -19,12 +19,12 @@ use tonic::{Code, Request, Response, Status, Streaming};
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer;
 
-use crate::clock::wall_clock;
+use crate::cluster_time::wall_clock;
 use crate::config::StoreConfig;
 use crate::context::NodeContext;
 use crate::disk::is_fd_exhaustion;
 use crate::history::{ChainedRow, HistoryReader};
-use crate::lock::locked;
+use crate::mutex::locked;
 use crate::proto::order_request::Order;
 use crate::proto::raft_server::RaftServer;
 use crate::proto::snapshot_frame::Frame;
@@ -33,19 +33,19 @@ use crate::raft_metrics::{last_log_id, server_metrics};
 use crate::snapshot::{SnapshotFile, SnapshotReceiver};
 use crate::state_machine::to_raft_snapshot;
 use crate::transport::{
-    CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, convert, parse_node_name, required,
+    CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, parse_node_name, protobuf, required,
 };
 use crate::type_config::{LogId, NodeId, Vote};
-use crate::{election, level, proto};
+use crate::{election, format_level, proto};
 
 /// Limit on streams that a peer may reset before this node accepts them.
 ///
 /// Many accumulate while a node is paused. The default of 20 would close the connection and delay catch-up. A high
 /// limit is safe because peers are authenticated.
-const RESETS_MAX: usize = 4096;
+const MAX_RESET_STREAMS: usize = 4096;
 /// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
-const HISTORY_ROWS: usize = 256;
+const ROWS_PER_MESSAGE: usize = 256;
 const CERTIFICATE_CACHE_SIZE: usize = 64;
 
 /// Shared state of the gRPC handlers.
@@ -68,7 +68,7 @@ pub(crate) fn server(config: &StoreConfig) -> Result<Server, tonic::transport::E
         .tls_config(tls)?
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
-        .http2_max_pending_accept_reset_streams(Some(RESETS_MAX))
+        .http2_max_pending_accept_reset_streams(Some(MAX_RESET_STREAMS))
         .http2_keepalive_interval(Some(KEEP_ALIVE))
         .http2_keepalive_timeout(Some(KEEP_ALIVE)))
 }
@@ -112,19 +112,19 @@ fn node_id_from_certificate(certificate: &[u8], cluster: &str) -> Option<NodeId>
 
 impl Service {
     fn authenticate<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
-        let refused = || Status::unauthenticated("the certificate does not belong to this cluster");
-        let certificates = request.peer_certs().ok_or_else(refused)?;
-        let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(refused)?;
+        let rejection = || Status::unauthenticated("the certificate does not belong to this cluster");
+        let certificates = request.peer_certs().ok_or_else(rejection)?;
+        let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(rejection)?;
         let mut senders = locked(&self.senders);
         if let Some(sender) = senders.get(certificate.as_ref()) {
-            return sender.ok_or_else(refused);
+            return sender.ok_or_else(rejection);
         }
         let sender = node_id_from_certificate(certificate, &self.context.config.cluster_id);
         if senders.len() >= CERTIFICATE_CACHE_SIZE {
             senders.clear();
         }
         senders.insert(certificate.to_vec(), sender);
-        sender.ok_or_else(refused)
+        sender.ok_or_else(rejection)
     }
 
     fn check_cluster(&self, header: Option<proto::Header>) -> Result<proto::Header, Status> {
@@ -161,7 +161,7 @@ impl Service {
                 "the sender belongs to a different cluster that was created with the same cluster id",
             ));
         }
-        level::check_peer(
+        format_level::check_peer(
             sender,
             &header,
             self.context.config.format_level,
@@ -182,9 +182,9 @@ impl Service {
         request: &VoteRequest<NodeId>,
     ) -> Result<(), Status> {
         let metrics = server_metrics(&self.context.raft);
-        let known = previous_vote.is_committed() && metrics.vote == *previous_vote;
+        let is_current = previous_vote.is_committed() && metrics.vote == *previous_vote;
         let newer = !request.vote.is_committed() && request.vote > *previous_vote;
-        if !known || !newer || last_log_id(&self.context.raft) > request.last_log_id {
+        if !is_current || !newer || last_log_id(&self.context.raft) > request.last_log_id {
             return Ok(());
         }
         let impossible_log_id = LogId::new(request.vote.leader_id, u64::MAX);
@@ -194,7 +194,7 @@ impl Service {
             entries: Vec::new(),
             leader_commit: None,
         };
-        self.context.raft.append_entries(append).await.map(drop).map_err(|error| stopped(&error))
+        self.context.raft.append_entries(append).await.map(drop).map_err(|error| stop_status(&error))
     }
 
     /// Validates an `AppendEntries` request and passes it to Raft.
@@ -206,7 +206,7 @@ impl Service {
         self.check_header(sender, request.header.take())?;
         let majority_age = Duration::from_millis(request.majority_age_ms.into());
         let round_trip = Duration::from_millis(request.round_trip_ms.into());
-        let request = convert::append_from_proto(request)?;
+        let request = protobuf::append_from_proto(request)?;
         self.check_vote(sender, &request.vote)?;
         // Record leader contact both before and after the append, which a slow disk may delay.
         if self.is_current(&request.vote) {
@@ -214,11 +214,11 @@ impl Service {
             self.context.health.record_leader_request(majority_age, request.leader_commit.map(|id| id.index));
             self.context.health.set_round_trip_to_leader(round_trip);
         }
-        let reply = self.context.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
+        let reply = self.context.raft.append_entries(request).await.map_err(|error| stop_status(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
             self.context.timers.record_leader_contact();
         }
-        let reply = convert::append_reply_to_proto(&reply);
+        let reply = protobuf::append_reply_to_proto(&reply);
         let sync_us =
             u32::try_from(self.context.health.disk().last_write_duration().as_micros()).unwrap_or(u32::MAX);
         Ok(proto::AppendReply { wall_clock: wall_clock(), sync_us, ..reply })
@@ -226,10 +226,10 @@ impl Service {
 
     /// Logs a rejection unless it repeats the last one for this peer.
     fn log_rejection(&self, sender: NodeId, status: &Status) {
-        let mut refused = locked(&self.last_rejections);
-        if refused.get(&sender).is_none_or(|known| known != status.message()) {
+        let mut rejections = locked(&self.last_rejections);
+        if rejections.get(&sender).is_none_or(|known| known != status.message()) {
             tracing::error!(node = sender, reason = status.message(), "rejected a peer");
-            refused.insert(sender, status.message().to_owned());
+            rejections.insert(sender, status.message().to_owned());
         }
     }
 
@@ -258,7 +258,7 @@ fn check_sender(sender: NodeId, claimed: NodeId) -> Result<NodeId, Status> {
     Err(Status::permission_denied(format!("node {sender} claims to be node {claimed}")))
 }
 
-fn stopped(error: &dyn std::error::Error) -> Status {
+fn stop_status(error: &dyn std::error::Error) -> Status {
     Status::unavailable(format!("the node is stopping: {error}"))
 }
 
@@ -277,11 +277,11 @@ impl proto::raft_server::Raft for Arc<Service> {
     ) -> RpcResult<Self::ReplicateStream> {
         let sender = self.authenticate(&request)?;
         let service = self.clone();
-        let answer = move |request: proto::AppendRequest| {
+        let handle = move |request: proto::AppendRequest| {
             let (service, wants_reply) = (service.clone(), !request.is_notice);
             async move { Ok(Some(service.handle_append(sender, request).await?).filter(|_| wants_reply)) }
         };
-        Ok(Response::new(Box::pin(request.into_inner().try_filter_map(answer))))
+        Ok(Response::new(Box::pin(request.into_inner().try_filter_map(handle))))
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> RpcResult<proto::VoteReply> {
@@ -297,11 +297,11 @@ impl proto::raft_server::Raft for Arc<Service> {
         if let Some(previous_vote) = previous_vote {
             self.expire_leader_lease(&previous_vote, &request).await?;
         }
-        let reply = self.context.raft.vote(request).await.map_err(|error| stopped(&error))?;
+        let reply = self.context.raft.vote(request).await.map_err(|error| stop_status(&error))?;
         if reply.vote_granted {
             self.context.timers.record_vote();
         }
-        Ok(Response::new(convert::vote_reply_to_proto(&reply)))
+        Ok(Response::new(protobuf::vote_reply_to_proto(&reply)))
     }
 
     async fn pre_vote(&self, request: Request<proto::PreVoteRequest>) -> RpcResult<proto::PreVoteReply> {
@@ -363,8 +363,12 @@ impl proto::store_server::Store for Service {
             .map_err(|_| Status::unavailable("another snapshot is being received"))?;
         let file = self.receive_snapshot(&vote, start.bytes, frames).await?;
         let snapshot = to_raft_snapshot(file);
-        let reply =
-            self.context.raft.install_full_snapshot(vote, snapshot).await.map_err(|error| stopped(&error))?;
+        let reply = self
+            .context
+            .raft
+            .install_full_snapshot(vote, snapshot)
+            .await
+            .map_err(|error| stop_status(&error))?;
         if self.is_current(&vote) {
             self.context.timers.record_leader_contact();
         }
@@ -415,11 +419,11 @@ impl proto::store_server::Store for Service {
         let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
         self.check_header(sender, request.header.take())?;
-        let done = match required(request.order, "order")? {
+        let result = match required(request.order, "order")? {
             Order::HandOverTo(target) => self.context.membership.transfer_leadership(target).await,
             Order::Snapshot(_) => self.context.membership.snapshot().await,
         };
-        let refused = done.err().map(|error| error.to_string()).unwrap_or_default();
+        let refused = result.err().map(|error| error.to_string()).unwrap_or_default();
         Ok(Response::new(proto::OrderReply { refused }))
     }
 
@@ -441,7 +445,7 @@ impl Service {
         bytes: u64,
         mut frames: Streaming<proto::SnapshotFrame>,
     ) -> Result<SnapshotFile, Status> {
-        let failed = |error: &dyn std::error::Error| Status::new(Code::Internal, error.to_string());
+        let to_status = |error: &dyn std::error::Error| Status::new(Code::Internal, error.to_string());
         let snapshots = self.context.snapshots.clone();
         let (chunks, mut queue) = mpsc::channel::<bytes::Bytes>(4);
         let (complete, completed) = tokio::sync::oneshot::channel::<()>();
@@ -474,7 +478,7 @@ impl Service {
         } else {
             drop(complete);
         }
-        let written = writer.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
+        let written = writer.await.map_err(|error| to_status(&error))?.map_err(|error| to_status(&error))?;
         written.ok_or_else(|| Status::data_loss(format!("received {received} of {bytes} snapshot bytes")))
     }
 }
@@ -487,7 +491,7 @@ fn send_history(
 ) {
     let mut next = first;
     while next <= last {
-        let message = match history.range(next, last, HISTORY_ROWS) {
+        let message = match history.range(next, last, ROWS_PER_MESSAGE) {
             Ok(rows) if rows.is_empty() => return,
             Ok(rows) => {
                 next = rows.last().map_or(u64::MAX, |row| row.number.saturating_add(1));

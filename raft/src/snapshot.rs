@@ -152,7 +152,7 @@ impl SnapshotDir {
     /// Opens or creates the directory and deletes leftover temporary files.
     pub fn open(dir: &Path, cluster: ClusterId) -> Result<Self, SnapshotError> {
         fs::create_dir_all(dir).map_err(io_error("create", dir))?;
-        for path in paths(dir, "tmp")? {
+        for path in list_files(dir, "tmp")? {
             fs::remove_file(&path).map_err(io_error("delete", &path))?;
         }
         Ok(Self { dir: dir.to_owned(), cluster })
@@ -172,7 +172,7 @@ impl SnapshotDir {
     /// Lists the snapshots with a readable header and footer, newest first.
     pub fn list(&self) -> Result<Vec<SnapshotFile>, SnapshotError> {
         let mut found = Vec::new();
-        for path in paths(&self.dir, EXTENSION)? {
+        for path in list_files(&self.dir, EXTENSION)? {
             match SnapshotReader::open(&path, self.cluster) {
                 Ok(reader) => found.push(reader.file),
                 // Skipping the file would make `prune` delete a valid snapshot.
@@ -220,7 +220,7 @@ impl SnapshotDir {
     fn prune(&self) -> Result<(), SnapshotError> {
         let keep: Vec<PathBuf> =
             self.list()?.into_iter().take(RETAINED_SNAPSHOTS).map(|file| file.path).collect();
-        for path in paths(&self.dir, EXTENSION)? {
+        for path in list_files(&self.dir, EXTENSION)? {
             if !keep.contains(&path) {
                 fs::remove_file(&path).map_err(io_error("delete", &path))?;
             }
@@ -236,7 +236,7 @@ impl SnapshotDir {
 }
 
 /// Lists the files with the given extension in descending name order.
-fn paths(dir: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> {
+fn list_files(dir: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).map_err(io_error("list", dir))? {
         let path = entry.map_err(io_error("list", dir))?.path();

@@ -8,21 +8,21 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use tessera_core::record::{IndexKey, Key, Record};
-use tessera_core::state::{ScanStep, Slot, StateRead, TokenStep};
+use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 
 use crate::batch::{Command, CommandReply, ParsedCommand};
 use crate::history::{ChainedRow, chain};
-use crate::{codec, fault};
+use crate::{codec, fault_injection};
 use records::Records;
 
 pub use crate::history::HistoryHead;
 
 pub(crate) use digest::DIGEST_VERSION;
 pub use digest::StateDigest;
+pub use outcome_cache::Session;
 pub(crate) use records::{EncodedRecord, RecordLoader};
-pub use session::Session;
 
 /// The replicated state at one log position.
 #[derive(Clone, Debug, Default)]
@@ -126,7 +126,9 @@ impl State {
         match self.sessions.get(&id.session) {
             None => return Outcome::UnknownSession,
             Some(session) => {
-                if let Some(first) = session.outcome(id.sequence).filter(|_| !fault::current().drop_replies) {
+                if let Some(first) =
+                    session.outcome(id.sequence).filter(|_| !fault_injection::current().drop_replies)
+                {
                     return Outcome::Duplicate(Box::new(first.clone()));
                 }
                 if id.sequence < session.floor {
@@ -145,7 +147,7 @@ impl State {
     fn apply_txn(&mut self, txn: Txn) -> Outcome {
         for Expectation { dependency, revision } in txn.expects {
             let current = self.revision_of(&dependency);
-            if current != revision && !fault::current().skip_revision_check {
+            if current != revision && !fault_injection::current().skip_revision_check {
                 return Outcome::Conflict(dependency, current);
             }
         }
@@ -204,7 +206,7 @@ impl State {
 
     /// Returns the keys of up to `limit` expired records, oldest first.
     #[must_use]
-    pub fn expired(&self, now: UnixMillis, limit: usize) -> Vec<Key> {
+    pub fn expired_keys(&self, now: UnixMillis, limit: usize) -> Vec<Key> {
         self.records.expired(now).take(limit).cloned().collect()
     }
 
@@ -327,11 +329,11 @@ impl StateRead for State {
         self.records.index_len(index)
     }
 
-    fn scan(&self, from: &Key, step: ScanStep<'_>) {
+    fn scan(&self, from: &Key, step: ScanVisitor<'_>) {
         self.records.scan(from, step);
     }
 
-    fn tokens<'s>(&'s self, from: &str, step: TokenStep<'_, 's>) {
+    fn tokens<'s>(&'s self, from: &str, step: TokenScanVisitor<'_, 's>) {
         self.records.tokens(from, step);
     }
 
@@ -341,7 +343,7 @@ impl StateRead for State {
 }
 
 mod digest;
+mod outcome_cache;
 mod records;
-mod session;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -20,15 +20,15 @@ use tokio::sync::{Notify, oneshot, watch};
 use crate::batch::{Batch, Command, CommandReply, ParsedCommand};
 use crate::blocking::{lower_priority, run_blocking_if_large};
 use crate::error_chain::with_source;
-use crate::fault::{self, Step};
+use crate::fault_injection::{self, Step};
 use crate::history::ChainedRow;
-use crate::lock::locked;
+use crate::mutex::locked;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile};
 use crate::state::State;
 use crate::type_config::{
     BatchReply, Entry, LogId, Member, NodeId, Payload, StorageError, StoredMembership, TypeConfig,
 };
-use crate::{level, log_store, state_snapshot};
+use crate::{format_level, log_store, state_snapshot};
 
 /// Delay before retrying a snapshot that failed for lack of disk space or file descriptors.
 const SNAPSHOT_RETRY_DELAY: Duration = Duration::from_secs(5);
@@ -151,7 +151,7 @@ impl StateMachine {
     }
 
     fn apply_entries(&mut self, entries: Vec<Entry>) -> Result<Vec<BatchReply>, Box<StorageError>> {
-        fault::maybe_panic(Step::Apply);
+        fault_injection::maybe_panic(Step::Apply);
         let mut replies = Vec::new();
         let mut rows = Vec::new();
         for entry in entries {
@@ -202,7 +202,10 @@ impl StateMachine {
         }
         let level = self.state.format_level();
         if level > self.supported_level {
-            return Err(io::Error::other(level::unsupported_level_message(level, self.supported_level)));
+            return Err(io::Error::other(format_level::unsupported_level_message(
+                level,
+                self.supported_level,
+            )));
         }
         if checkpoint {
             self.published.checkpoint.put(index, self.state.clone());
@@ -240,15 +243,15 @@ async fn run_low_priority<T: Send + 'static>(work: impl FnOnce() -> T + Send + '
 
 /// Retries `work` on transient errors while the store is open, because returning an error would stop the node.
 fn retry_transient<T>(
-    open: &Weak<PublishedState>,
+    published: &Weak<PublishedState>,
     verb: &str,
     work: impl Fn() -> Result<T, SnapshotError>,
 ) -> Result<T, SnapshotError> {
     loop {
         match work() {
-            Err(error) if error.is_transient() && open.strong_count() > 0 => {
+            Err(error) if error.is_transient() && published.strong_count() > 0 => {
                 tracing::warn!(error = %with_source(&error), "failed to {verb} a snapshot; retrying");
-                fault::pause(SNAPSHOT_RETRY_DELAY);
+                fault_injection::pause(SNAPSHOT_RETRY_DELAY);
             }
             done => return done,
         }
@@ -371,8 +374,8 @@ impl CheckpointSlot {
 
     pub(crate) async fn take(&self) -> (u64, State) {
         loop {
-            if let Some(pinned) = locked(&self.state).take() {
-                return pinned;
+            if let Some(checkpoint) = locked(&self.state).take() {
+                return checkpoint;
             }
             self.filled.notified().await;
         }

@@ -72,7 +72,7 @@ pub(crate) fn load(
     }
     let (mut state, mut records) = (State::default(), RecordLoader::default());
     while let Some((section, bytes)) = reader.next_record()? {
-        add(&mut state, &mut records, section, bytes).map_err(SnapshotError::Record)?;
+        load_record(&mut state, &mut records, section, bytes).map_err(SnapshotError::Record)?;
     }
     state.load_records(records);
     let membership =
@@ -80,7 +80,7 @@ pub(crate) fn load(
     Ok((state, header.last_log_id.map(LogId::from), membership))
 }
 
-fn add(
+fn load_record(
     state: &mut State,
     records: &mut RecordLoader,
     section: u8,
@@ -131,7 +131,7 @@ mod tests {
             let (mut state, last_applied, _) = load(&dir, &file, 1).unwrap();
             prop_assert_eq!(last_applied, None);
             prop_assert_eq!(state.digest(), versions[cut].digest());
-            prop_assert_eq!(state.expired(UnixMillis(25), 100), versions[cut].expired(UnixMillis(25), 100));
+            prop_assert_eq!(state.expired_keys(UnixMillis(25), 100), versions[cut].expired_keys(UnixMillis(25), 100));
             let mut tail = Vec::new();
             for (at, (command, reply)) in log.into_iter().enumerate().skip(cut) {
                 let time = UnixMillis(u64::try_from(at).unwrap());

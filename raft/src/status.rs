@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::checkpoint::StateCheckpoint;
+use crate::divergence_check::StateCheckpoint;
 use crate::histogram::Distribution;
 use crate::type_config::Member;
 

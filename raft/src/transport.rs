@@ -5,11 +5,11 @@
 //! this cluster, and takes the sender's ID from the certificate rather than the message.
 
 pub(crate) mod client;
-mod connection;
-pub(crate) mod convert;
 pub(crate) mod forward_client;
-pub(crate) mod join;
+pub(crate) mod join_queue;
 mod pipeline;
+pub(crate) mod protobuf;
+mod raft_network;
 
 use std::time::Duration;
 
@@ -20,8 +20,8 @@ use crate::proto;
 use crate::type_config::{LogId, NodeId, Vote};
 
 #[cfg(test)]
-pub(crate) use connection::withhold_membership;
-pub(crate) use connection::{APPEND_TIMEOUT, Network};
+pub(crate) use raft_network::withhold_membership;
+pub(crate) use raft_network::{APPEND_TIMEOUT, Network};
 
 /// Maximum message size in bytes. Append requests are capped at 256 KiB and batches at 128 KiB, unless a single entry
 /// or command is larger.

@@ -20,15 +20,15 @@ use self::writer::{Request, Writer, WriterState};
 use crate::disk::io_error;
 use crate::histogram::Latency;
 use crate::ids::{ClusterId, NodeId, check_owner};
-use crate::lock::locked;
+use crate::mutex::locked;
 
-mod activity;
 mod high_water_mark;
 pub mod record;
 mod recovery;
 mod segment;
 #[cfg(test)]
 mod tests;
+mod write_timing;
 mod writer;
 
 pub(crate) use self::segment::sync_dir;
@@ -37,7 +37,7 @@ pub use self::{
     recovery::{Corruption, LogContents, OpenError, RECOVERY_HINT},
     segment::HeaderError,
 };
-pub(crate) use activity::{DiskActivity, allowance_for};
+pub(crate) use write_timing::{DiskActivity, latency_allowance};
 
 /// Size at which a segment is full, in bytes.
 pub const SEGMENT_BYTES: u64 = 16 * 1024 * 1024;

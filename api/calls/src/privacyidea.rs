@@ -7,12 +7,12 @@ mod challenge;
 mod check;
 mod offline;
 pub(crate) mod routes;
-mod service;
+mod service_account;
 
 use http::header::USER_AGENT;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, bare};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, bare};
 use tessera_api_http::reply::{Reply, ReplyOutcome};
 
 /// The emulated privacyIDEA version. Plugins enable more features if they see a later one.
@@ -57,7 +57,7 @@ fn merge(object: &mut Value, more: Value) {
 }
 
 /// Returns true if the `User-Agent` names one of these plugins.
-fn is_one_of(call: &Call, plugins: &[&str]) -> bool {
+fn is_from_plugin(call: &Call, plugins: &[&str]) -> bool {
     let agent = call.headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let name = agent.split(['/', ' ']).next().unwrap_or_default();
     plugins.iter().any(|plugin| plugin.eq_ignore_ascii_case(name))
@@ -65,7 +65,7 @@ fn is_one_of(call: &Call, plugins: &[&str]) -> bool {
 
 /// Sets the audit action and undoes the double encoding that some plugins apply to parameters.
 fn normalize(mut call: Call, action: &str) -> Call {
-    if is_one_of(&call, &["FreeRADIUS", "privacyIDEA-Keycloak", "privacyIDEA-Shibboleth"]) {
+    if is_from_plugin(&call, &["FreeRADIUS", "privacyIDEA-Keycloak", "privacyIDEA-Shibboleth"]) {
         call.params.decode_again();
     }
     call.audited_as(action)

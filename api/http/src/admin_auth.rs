@@ -4,7 +4,7 @@ use http::header::{AUTHORIZATION, HeaderMap, SET_COOKIE};
 use http::request::Parts;
 use http::{Method, StatusCode};
 use tessera_core::decide::admins::api_key::VerifiedApiKey;
-use tessera_core::decide::rejected::RejectedRequest;
+use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::rights::{Permission, Right};
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::is_local_admins;
@@ -14,10 +14,10 @@ use crate::auth::session::{self, RequestCredentials, ScopedToken, Session};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Methods};
 use crate::error::{self, Failure, HttpErrors};
-use crate::guard;
-use crate::paths::PRIVACYIDEA;
+use crate::path_prefixes::PRIVACYIDEA;
 use crate::reply::{Reply, plain_page};
 use crate::state::SharedState;
+use crate::throttle;
 
 /// The message of every 401 from an admin endpoint. Clients match on it.
 const NOT_AUTHENTICATED: &str = "Not authenticated";
@@ -26,7 +26,7 @@ const METRICS_FORBIDDEN: &str = "Metrics require an address listed in http.metri
  configuration, or an API key with the monitoring scope.";
 
 /// The reason access to an endpoint was denied.
-pub enum Denied {
+pub enum AccessError {
     /// No valid session or API key.
     NotAuthenticated,
     /// The named API key lacks the required scope.
@@ -63,20 +63,20 @@ pub(crate) fn scope_for_path(path: &str) -> &str {
 }
 
 /// Enforces the endpoint's access rule.
-pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
+pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
     match endpoint.access {
         Access::Open => Ok(()),
-        Access::User => call.user_session().map(drop).ok_or(Denied::NotAuthenticated),
+        Access::User => call.user_session().map(drop).ok_or(AccessError::NotAuthenticated),
         Access::Admin(_) | Access::AdminLocal(_) => Box::pin(authenticate(call, endpoint, parts)).await,
         Access::Monitoring => admit_monitoring(call, endpoint, parts),
     }
 }
 
 /// Identifies the calling administrator.
-async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
+async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
     let node = &call.shared.node;
     let state = match endpoint.access {
-        Access::Admin(_) => node.store().barrier().await.map_err(|error| Denied::Run(error.into()))?,
+        Access::Admin(_) => node.store().barrier().await.map_err(|error| AccessError::Run(error.into()))?,
         Access::AdminLocal(_) | Access::Open | Access::User | Access::Monitoring => node.store().view(),
     };
     // Pages reject API keys, because a page can do more than any single scope allows.
@@ -87,36 +87,41 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         privacyidea_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
     {
         let checked = ScopedToken::PRIVACYIDEA.check(&*state, &node.keyring(), token, node.store().now());
-        let mut claims = checked.map_err(|_| Denied::NotAuthenticated)?;
-        if !call.shared.membership.allows(node, &mut claims).await {
-            return Err(Denied::NotAuthenticated);
+        let mut claims = checked.map_err(|_| AccessError::NotAuthenticated)?;
+        if !call.shared.revalidations.allows(node, &mut claims).await {
+            return Err(AccessError::NotAuthenticated);
         }
         call.caller.administrator = Some(claims.administrator());
         call.caller.session = Some(claims.session());
         return Ok(());
     }
     let form_csrf = call.params.control().csrf_token.as_deref();
-    let presented = RequestCredentials {
+    let credentials = RequestCredentials {
         method: &parts.method,
         headers: &parts.headers,
         form_csrf: form_csrf.filter(|_| call.shared.settings.csrf_from_form || endpoint.is_page),
-        legacy: call.params.control().session.as_deref().filter(|_| call.shared.settings.serves_getsession),
+        legacy_id: call
+            .params
+            .control()
+            .session
+            .as_deref()
+            .filter(|_| call.shared.settings.serves_getsession),
     };
     let mut session = session::resume(
         &*state,
         &node.keyring(),
-        presented,
+        credentials,
         node.store().now(),
         call.shared.settings.lifetime(),
     )
-    .map_err(|_| Denied::NotAuthenticated)?;
+    .map_err(|_| AccessError::NotAuthenticated)?;
     // Endpoints that work without quorum expose only this node's own status, so they skip the resolver check.
     if matches!(endpoint.access, Access::Admin(_)) {
-        let presented = session.claims.clone();
-        if !call.shared.membership.allows(node, &mut session.claims).await {
-            return Err(Denied::NotAuthenticated);
+        let credentials = session.claims.clone();
+        if !call.shared.revalidations.allows(node, &mut session.claims).await {
+            return Err(AccessError::NotAuthenticated);
         }
-        session.is_outdated = session.claims != presented;
+        session.is_outdated = session.claims != credentials;
     } else {
         session.may_renew = is_local_admins(&session.claims.administrator().resolver);
     }
@@ -136,30 +141,35 @@ pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure
     Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unaudited)
 }
 
-fn admit_key(call: &mut Call, endpoint: &Endpoint, state: &dyn StateRead, key: &str) -> Result<(), Denied> {
-    let caller =
-        VerifiedApiKey::verify(state, key, call.shared.node.store().now()).ok_or(Denied::NotAuthenticated)?;
+fn admit_key(
+    call: &mut Call,
+    endpoint: &Endpoint,
+    state: &dyn StateRead,
+    key: &str,
+) -> Result<(), AccessError> {
+    let caller = VerifiedApiKey::verify(state, key, call.shared.node.store().now())
+        .ok_or(AccessError::NotAuthenticated)?;
     let (scope, is_write) = (scope_for_path(endpoint.metrics.path), endpoint.methods == Methods::Post);
     let allowed = caller.allows(scope, is_write);
     let name = caller.administrator.login.clone();
     call.caller.administrator = Some(caller.administrator);
-    if allowed { Ok(()) } else { Err(Denied::OutOfScope(name)) }
+    if allowed { Ok(()) } else { Err(AccessError::OutOfScope(name)) }
 }
 
 /// Checks monitoring access against the local state, because monitoring matters most when quorum is lost.
-fn admit_monitoring(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
+fn admit_monitoring(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
     if let Some(key) = bearer(&parts.headers) {
         let state = call.shared.node.store().view();
         return admit_key(call, endpoint, &*state, key);
     }
     let client =
-        guard::client_address(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);
+        throttle::client_address(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);
     // Forwarding headers from an untrusted peer mean that the address is a proxy's and the real client is unknown.
     let forwarded = parts.headers.contains_key("x-forwarded-for") || parts.headers.contains_key("forwarded");
     let is_known = !forwarded || client != call.peer.to_canonical();
     let clients = &call.shared.settings.metrics_clients;
     let allowed = is_known && clients.iter().any(|network| network.contains(client));
-    if allowed { Ok(()) } else { Err(Denied::MetricsForbidden) }
+    if allowed { Ok(()) } else { Err(AccessError::MetricsForbidden) }
 }
 
 /// Returns true if the local state recognises the caller as an administrator. This only raises the body size limit; the
@@ -170,21 +180,27 @@ pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool
         return VerifiedApiKey::verify(&*state, key, now).is_some();
     }
     // The body, which may hold the CSRF token, has not been read yet, so skip the CSRF check.
-    let presented =
-        RequestCredentials { method: &Method::GET, headers: &parts.headers, form_csrf: None, legacy: None };
-    session::resume(&*state, &shared.node.keyring(), presented, now, shared.settings.lifetime()).is_ok()
+    let credentials = RequestCredentials {
+        method: &Method::GET,
+        headers: &parts.headers,
+        form_csrf: None,
+        legacy_id: None,
+    };
+    session::resume(&*state, &shared.node.keyring(), credentials, now, shared.settings.lifetime()).is_ok()
 }
 
 /// Audits a denied request and builds its reply.
-pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) -> Reply {
+pub(crate) async fn deny(call: &Call, denied: AccessError, errors: HttpErrors<'_>) -> Reply {
     let (refusal, status) = match denied {
-        Denied::Run(error) => return error::run_error(&error),
-        Denied::MetricsForbidden => return plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN),
-        Denied::NotAuthenticated if call.caller.action.starts_with("userservice/") => {
+        AccessError::Run(error) => return error::run_error(&error),
+        AccessError::MetricsForbidden => return plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN),
+        AccessError::NotAuthenticated if call.caller.action.starts_with("userservice/") => {
             (Refusal::NoSession, StatusCode::UNAUTHORIZED)
         }
-        Denied::NotAuthenticated => (Refusal::Other(NOT_AUTHENTICATED.to_owned()), StatusCode::UNAUTHORIZED),
-        Denied::OutOfScope(name) => {
+        AccessError::NotAuthenticated => {
+            (Refusal::Other(NOT_AUTHENTICATED.to_owned()), StatusCode::UNAUTHORIZED)
+        }
+        AccessError::OutOfScope(name) => {
             let problem = format!("the scopes of the API key '{name}' do not cover this call");
             (Refusal::NotAllowed(problem), StatusCode::FORBIDDEN)
         }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use http::header::HeaderMap;
 use tessera_core::context;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::{ChangesTokens, Selection, SplitSelection};
+use tessera_core::decide::rights::token_selection::{ChangesTokens, Selection, SplitSelection};
 use tessera_core::facts::Caller;
 use tessera_node::telemetry::request_span;
 use tessera_node::{PinnedList, RunError};
@@ -19,12 +19,12 @@ use tracing::Instrument as _;
 use crate::auth::session::Session;
 use crate::endpoint::Access;
 use crate::error::Failure;
-use crate::guard::{LimitState, guarded};
-use crate::page::PageRequest;
+use crate::page_request::PageRequest;
 use crate::params::{Params, user_params};
+use crate::selfservice_cookie::UserCookie;
 use crate::state::SharedState;
+use crate::throttle::{LimitState, guarded};
 use crate::timeout::RequestTimeout;
-use crate::user_session::UserCookie;
 
 /// How long to retry each batch of a bulk token change. A leader change takes about a second.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
@@ -112,14 +112,14 @@ impl Call {
             return Ok(vec![self.run(full_request).await?]);
         }
         let parts = self.run(SplitSelection { selection, actions: full_request.actions() }).await?;
-        let running = async move {
+        let task = async move {
             let mut replies = Vec::new();
             for part in parts {
                 replies.push(self.run_batch(|| request(part.clone())).await?);
             }
             Ok(replies)
         };
-        let result = tokio::spawn(running.instrument(request_span())).await;
+        let result = tokio::spawn(task.instrument(request_span())).await;
         result.unwrap_or(Err(Failure::Run(RunError::Unavailable)))
     }
 
@@ -156,7 +156,7 @@ impl Call {
 
     /// Returns the decoded path parameter `{name}`.
     pub fn path_param(&self, name: &str) -> &str {
-        debug_assert!(self.params.is_described(name), "path parameter {name} is not documented");
+        debug_assert!(self.params.is_documented(name), "path parameter {name} is not documented");
         self.path.iter().find(|(known, _)| known == name).map_or("", |(_, text)| text)
     }
 

@@ -97,7 +97,10 @@ impl<'a> AddressSources<'a> {
     /// Returns the client in `X-Forwarded-For`.
     fn forwarded_for(self, proxies: &[Network]) -> Option<IpAddr> {
         let lines = self.header_values(&X_FORWARDED_FOR);
-        client_of(lines.iter().flat_map(|line| line.split(',')).map(parse_address).collect(), proxies)
+        last_untrusted_hop(
+            lines.iter().flat_map(|line| line.split(',')).map(parse_address).collect(),
+            proxies,
+        )
     }
 
     /// Returns the client in the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
@@ -107,7 +110,7 @@ impl<'a> AddressSources<'a> {
             let (name, value) = pair.split_once('=')?;
             name.trim().eq_ignore_ascii_case("for").then(|| parse_address(value))
         });
-        client_of(pairs.collect(), proxies)
+        last_untrusted_hop(pairs.collect(), proxies)
     }
 
     fn may_overwrite(self, address: IpAddr) -> bool {
@@ -144,7 +147,7 @@ fn parse_address(text: &str) -> Option<IpAddr> {
 ///
 /// The client may have forged any earlier hop. If all hops are trusted, returns the first. Returns `None` if the hop is
 /// not an address.
-fn client_of(hops: Vec<Option<IpAddr>>, proxies: &[Network]) -> Option<IpAddr> {
+fn last_untrusted_hop(hops: Vec<Option<IpAddr>>, proxies: &[Network]) -> Option<IpAddr> {
     let is_proxy = |hop: &IpAddr| proxies.iter().any(|network| network.contains(*hop));
     let first = hops.first().copied().flatten();
     hops.into_iter().rev().find(|hop| !hop.as_ref().is_some_and(is_proxy)).unwrap_or(first)
@@ -273,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn the_parameter_needs_permission() {
+    fn client_parameter_requires_permission() {
         let settings: &[_] = &[("mayOverwriteClient", "10.0.0.1, 2001:db8::1")];
         let case = |peer, parameter| Case { peer, parameter: Some(parameter), settings, ..Case::default() };
         check(&case("10.0.0.1", "192.0.2.7"), "192.0.2.7");

@@ -13,7 +13,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 /// The upper bound, regardless of the file descriptor limit.
 const CONNECTIONS_MAX: u64 = 16_384;
 /// File descriptors reserved for everything except clients.
-const RESERVE: u64 = 256;
+const RESERVED_FDS: u64 = 256;
 /// Idle timeout at the connection limit for a connection that has never sent a request.
 const UNUSED_TIMEOUT: Duration = Duration::from_secs(2);
 /// Idle timeout at the connection limit for a used connection. Load balancers keep these open.
@@ -67,7 +67,7 @@ impl ConnectionLimit {
 }
 
 fn max_connections(files: Option<u64>) -> usize {
-    let available = files.map_or(CONNECTIONS_MAX, |files| files.saturating_sub(RESERVE).max(files / 2));
+    let available = files.map_or(CONNECTIONS_MAX, |files| files.saturating_sub(RESERVED_FDS).max(files / 2));
     usize::try_from(available.min(CONNECTIONS_MAX)).unwrap_or(usize::MAX)
 }
 
@@ -84,7 +84,7 @@ impl Activity {
         Self { requests: AtomicU64::new(0), idle_since: Mutex::new(Some(Instant::now())) }
     }
 
-    pub(crate) fn request_began(&self) {
+    pub(crate) fn request_started(&self) {
         self.requests.fetch_add(1, Ordering::Relaxed);
         self.set(None);
     }
@@ -141,7 +141,7 @@ mod tests {
         let first = connections.acquire().await.unwrap();
         let (unused, busy) = (Activity::new(), Activity::new());
         *unused.idle_since.lock().unwrap() = Instant::now().checked_sub(UNUSED_TIMEOUT);
-        busy.request_began();
+        busy.request_started();
         let soon = Duration::from_millis(20);
         assert!(
             tokio::time::timeout(soon, connections.wait_for_eviction(&unused)).await.is_err(),

@@ -1,6 +1,6 @@
 //! `http.disabled_controllers`: the paths that a node does not serve.
 
-use crate::paths::PRIVACYIDEA;
+use crate::path_prefixes::PRIVACYIDEA;
 use crate::settings::ApiSettings;
 
 impl ApiSettings {

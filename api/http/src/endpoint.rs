@@ -7,7 +7,7 @@ use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::policy::catalogue::access::SystemRight;
 
-use crate::describe::{Doc, RequestClass};
+use crate::endpoint_doc::{Doc, RequestClass};
 use crate::metrics::EndpointMetrics;
 
 /// The timeout for uploads.
@@ -26,7 +26,7 @@ pub enum Methods {
 }
 
 impl Methods {
-    pub(crate) fn allow(self, method: &Method) -> bool {
+    pub(crate) fn allows(self, method: &Method) -> bool {
         match *method {
             Method::GET | Method::HEAD => self != Self::Post,
             Method::POST => self != Self::Get,
@@ -70,7 +70,7 @@ impl Access {
     }
 
     /// Returns the realm-independent permission as `scope/action`.
-    pub fn right(self) -> Option<String> {
+    pub fn permission(self) -> Option<String> {
         match self {
             Self::Admin(Right::Global(action)) | Self::AdminLocal(Right::Global(action)) => {
                 Some(format!("{}/{}", action.scope, action.name))
@@ -94,7 +94,7 @@ pub struct Endpoint {
     pub access: Access,
     pub doc: &'static Doc,
     /// Whether repeated failures are rate limited.
-    pub guarded: bool,
+    pub is_rate_limited: bool,
     /// Whether the endpoint serves HTML pages. Errors are then pages too, and forms always carry the CSRF token.
     pub is_page: bool,
     /// Whether the path has parameters such as `{serial}`.

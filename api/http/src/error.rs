@@ -127,14 +127,14 @@ pub struct HttpErrors<'a> {
     /// The `httperror` parameter.
     pub requested: Option<&'a str>,
     /// The `errors` setting, which restricts `httperror` to these codes.
-    pub(crate) limited_to: Option<&'a str>,
+    pub(crate) allowed_codes: Option<&'a str>,
 }
 
 impl HttpErrors<'_> {
     /// The status for an error with this code; `None` leaves it at 200 with JSON.
     fn status(self, code: i32) -> Option<StatusCode> {
         let requested = self.requested?;
-        if let Some(codes) = self.limited_to.filter(|codes| !codes.trim().is_empty()) {
+        if let Some(codes) = self.allowed_codes.filter(|codes| !codes.trim().is_empty()) {
             let listed = codes.split(',').any(|listed| listed.trim().parse() == Ok(code));
             if !listed {
                 return None;
@@ -222,7 +222,7 @@ mod tests {
     #[test]
     fn httperror_table() {
         let status = |requested, limited_to, code| {
-            HttpErrors { requested, limited_to }.status(code).map(|s| s.as_u16())
+            HttpErrors { requested, allowed_codes: limited_to }.status(code).map(|s| s.as_u16())
         };
         for (requested, limited_to, code, expected) in [
             (None, None, 905, None),
@@ -245,7 +245,7 @@ mod tests {
     #[test]
     fn forced_status_overrides_httperror() {
         let unauthorized = Some(StatusCode::UNAUTHORIZED);
-        let errors = HttpErrors { requested: Some("403"), limited_to: None };
+        let errors = HttpErrors { requested: Some("403"), allowed_codes: None };
         let page = errors.reply(&Refusal::NoSession, 1, unauthorized);
         assert_eq!(page.status, StatusCode::UNAUTHORIZED);
         assert!(String::from_utf8_lossy(&page.body).contains("403 403 Forbidden"));

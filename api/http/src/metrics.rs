@@ -1,7 +1,7 @@
 //! HTTP and RADIUS metrics: request counts, latency, rate limits and dropped packets.
 
 pub mod drop_reason;
-mod load;
+mod login_stats;
 mod radius_drops;
 
 use std::time::Duration;
@@ -10,8 +10,8 @@ use prometheus::{
     Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
 };
 
-use self::load::Readings;
-use self::radius_drops::Drops;
+use self::login_stats::Readings;
+use self::radius_drops::DropTracker;
 use crate::rate_limit::LimitKey;
 use crate::reply::ReplyOutcome;
 
@@ -26,7 +26,7 @@ pub struct Metrics {
     in_flight: IntGauge,
     rate_limited: [IntCounter; 6],
     readings: Readings,
-    pub drops: Drops,
+    pub drops: DropTracker,
 }
 
 /// The limit that a request exceeded.
@@ -99,7 +99,7 @@ impl Metrics {
         let rate_limited = ["client", "user", "size", "time", "writes", "audit"]
             .map(|limit| rate_limited.with_label_values(&[limit]));
         Ok(Self {
-            drops: Drops::new(&registry)?,
+            drops: DropTracker::new(&registry)?,
             registry,
             requests,
             duration,

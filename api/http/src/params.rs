@@ -4,7 +4,7 @@
 //! Control parameters, which apply to every endpoint, are stored separately. Values may be passwords, so `Debug` prints
 //! only names.
 
-mod convert;
+mod boolean;
 mod decode;
 
 use std::borrow::Cow;
@@ -17,9 +17,9 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
-use crate::describe::Doc;
+use crate::endpoint_doc::Doc;
 
-pub(crate) use self::convert::parse_bool;
+pub(crate) use self::boolean::parse_bool;
 pub use self::decode::{BodyKind, DecodeError, decode};
 
 /// Requests with more parameters than this are rejected as too large.
@@ -118,12 +118,12 @@ impl Params {
         self.doc = Some(doc);
     }
 
-    pub(crate) fn is_described(&self, name: &str) -> bool {
+    pub(crate) fn is_documented(&self, name: &str) -> bool {
         self.doc.is_none_or(|doc| doc.documents(name))
     }
 
     fn value(&self, name: &str) -> Option<&Value> {
-        debug_assert!(self.is_described(name), "parameter '{name}' is not documented");
+        debug_assert!(self.is_documented(name), "parameter '{name}' is not documented");
         self.entries.iter().find(|(known, _)| known == name).map(|(_, value)| value)
     }
 

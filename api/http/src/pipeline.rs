@@ -21,20 +21,20 @@ use tessera_node::telemetry::RequestLogContext;
 
 use self::body::read;
 use self::failure::FailureContext;
-use crate::admin_auth::{self, Denied};
+use crate::admin_auth::{self, AccessError};
 use crate::call::Call;
 use crate::client_address::format_address;
 use crate::endpoint::{Endpoint, Methods};
 use crate::error::{Failure, HttpErrors};
-use crate::guard::{self, RejectionDelay, client_address};
 use crate::metrics::Limit;
-use crate::page::PageRequest;
+use crate::page_request::PageRequest;
 use crate::params::{Params, invalid};
 use crate::reply::{Reply, ReplyOutcome, plain_page};
 use crate::request_id::{self, RequestId};
+use crate::selfservice_cookie::UserCookie;
 use crate::state::SharedState;
+use crate::throttle::{self, RejectionDelay, client_address};
 use crate::timeout::RequestTimeout;
-use crate::user_session::UserCookie;
 
 /// The log target for requests and their spans. Operators refer to it in filters.
 const LOG_TARGET: &str = "tessera_api::call";
@@ -61,9 +61,9 @@ pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body
     let Route { shared, endpoint, .. } = &*route;
     let id = RequestId::from_headers(request.headers());
     let header = id.header();
-    let reply = if endpoint.methods.allow(request.method()) {
-        let served = RequestLogContext { id: id.0.clone(), endpoint: endpoint.metrics.path };
-        served.scope(pin!(handle_with_timeout(&route, peer, request, id))).await
+    let reply = if endpoint.methods.allows(request.method()) {
+        let log_context = RequestLogContext { id: id.0.clone(), endpoint: endpoint.metrics.path };
+        log_context.scope(pin!(handle_with_timeout(&route, peer, request, id))).await
     } else {
         unsupported_method(endpoint.methods, request.method())
     };
@@ -77,14 +77,14 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
     let limit = endpoint.doc.class.timeout(shared.settings.request_timeout);
     let timeout = Arc::<RequestTimeout>::default();
     let incoming = (request, peer, id, page_request.clone().unwrap_or_default());
-    let answered = pin!(handle(route, incoming, &timeout));
-    let reply = timeout.wait(begin.into(), limit, answered).await.unwrap_or_else(|limit| {
+    let handler_future = pin!(handle(route, incoming, &timeout));
+    let reply = timeout.wait(begin.into(), limit, handler_future).await.unwrap_or_else(|limit| {
         tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "request timeout exceeded");
         shared.metrics.rate_limited(Limit::Time);
         Reply::unavailable()
     });
     let reply = match &page_request {
-        Some(page_request) => (shared.error_pages.failed)(page_request, reply),
+        Some(page_request) => (shared.error_pages.render_failure)(page_request, reply),
         None => reply,
     };
     let duration = begin.elapsed();
@@ -129,8 +129,8 @@ async fn handle(
         return plain_page(StatusCode::BAD_REQUEST, INVALID_IDEMPOTENCY_KEY);
     };
     let (limit_state, mut limit_keys) =
-        guard::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
-    if let Some(page) = guard::rate_limited(shared, &limit_keys) {
+        throttle::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
+    if let Some(page) = throttle::rate_limited(shared, &limit_keys) {
         return page;
     }
     let (limit_state, rejection_delay) =
@@ -154,29 +154,29 @@ async fn handle(
     // Reload the state after the read barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
     let errors =
-        HttpErrors { requested: httperror.as_deref(), limited_to: configuration.settings.text("errors") };
+        HttpErrors { requested: httperror.as_deref(), allowed_codes: configuration.settings.text("errors") };
     if let Err(denied) = admitted {
-        if endpoint.is_page && matches!(denied, Denied::NotAuthenticated) {
-            return page_request.to_login();
+        if endpoint.is_page && matches!(denied, AccessError::NotAuthenticated) {
+            return page_request.redirect_to_login();
         }
         return Box::pin(admin_auth::deny(&call, denied, errors)).await;
     }
-    if let Some(page) = guard::caller_rate_limited(shared, &call.caller, &mut limit_keys) {
+    if let Some(page) = throttle::caller_rate_limited(shared, &call.caller, &mut limit_keys) {
         return page;
     }
     call.headers = parts.headers;
     let session = call.session.clone();
     let audit = FailureContext::capture(&call, endpoint);
-    let handled = match prepare(&mut call, endpoint).await {
+    let handler_result = match prepare(&mut call, endpoint).await {
         Ok(()) => handler(call).await,
         Err(failure) => Err(failure),
     };
-    let reply = match handled {
+    let reply = match handler_result {
         Ok(reply) => reply,
         Err(failure) if endpoint.is_page => Box::pin(audit.error_page(shared, failure, &page_request)).await,
         Err(failure) => Box::pin(audit.error_reply(shared, failure, errors)).await,
     };
-    let reply = guard::record_outcome(shared, limit_keys, &limit_state, reply.outcome).unwrap_or(reply);
+    let reply = throttle::record_outcome(shared, limit_keys, &limit_state, reply.outcome).unwrap_or(reply);
     if let Some(time) = rejection_delay {
         time.wait(shared, &limit_state, reply.outcome).await;
     }

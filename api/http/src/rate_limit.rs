@@ -25,7 +25,7 @@ use tessera_core::user_input::composed;
 use self::refunds::Refunds;
 use crate::client_address::Network;
 use crate::params::Params;
-use crate::paths::PRIVACYIDEA;
+use crate::path_prefixes::PRIVACYIDEA;
 use crate::reply::{Reply, plain_page};
 
 /// The maximum number of tracked clients and users. Each entry takes about 100 bytes.

@@ -7,9 +7,9 @@ pub mod date;
 mod html;
 mod json;
 mod lazy_list;
-mod lines;
+mod ndjson;
+mod paged_list;
 mod qr;
-mod stream;
 mod xml;
 
 use std::borrow::Cow;
@@ -34,9 +34,9 @@ pub(crate) use self::html::error_page;
 pub use self::html::{escape, plain_page, see_other, web_page};
 pub use self::json::one_line;
 pub use self::lazy_list::LazyList;
-pub use self::lines::Lines;
+pub use self::ndjson::Lines;
+pub use self::paged_list::{Page, list_with_detail};
 pub use self::qr::{QrFormat, image_tag, png_uri, qr_reply, svg_uri};
-pub use self::stream::{Page, list_with_detail};
 pub use self::xml::{xml_failure, xml_success};
 
 /// The product and version in replies. Clients reject a server without `LinOTP <digits>.`.
@@ -45,7 +45,7 @@ pub const PRODUCT: &str = concat!("LinOTP 4.0.0 (Tessera ", env!("CARGO_PKG_VERS
 pub const VERSION_NUMBER: &str = "4.0.0";
 
 /// The width in pixels of the QR code for an enrollment or challenge URL.
-pub const URL_WIDTH: u32 = 250;
+pub const QR_WIDTH: u32 = 250;
 
 pub const API_VERSION: &str = "2.0802";
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
@@ -121,11 +121,11 @@ impl Reply {
     }
 
     /// Creates a reply from a writer function. A long body is streamed from a blocking thread.
-    pub fn from_writer<W>(content_type: HeaderValue, is_long: bool, write: W) -> Self
+    pub fn from_writer<W>(content_type: HeaderValue, should_stream: bool, write: W) -> Self
     where
         W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
     {
-        if is_long {
+        if should_stream {
             return Self::streamed(content_type, ChunkedBody::from_writer(write));
         }
         let mut body = Vec::with_capacity(512);
@@ -262,8 +262,8 @@ pub fn value<V: Serialize>(value: V) -> Reply {
 }
 
 /// Like [`value`], for a value that contains a potentially long list.
-pub fn list<V: Serialize + Send + 'static>(is_long: bool, value: V) -> Reply {
-    Reply::from_writer(JSON, is_long, move |out| {
+pub fn list<V: Serialize + Send + 'static>(should_stream: bool, value: V) -> Reply {
+    Reply::from_writer(JSON, should_stream, move |out| {
         json::write_pretty(out, &Envelope::new(Success { status: true, value }, 1, NO_DETAIL))
     })
 }

@@ -20,8 +20,10 @@ pub struct RequestId(pub String);
 impl RequestId {
     /// Uses the client's ID if it is safe to log, otherwise generates one.
     pub fn from_headers(headers: &HeaderMap) -> Self {
-        let given = headers.get(HEADER).and_then(|value| value.to_str().ok());
-        given.filter(|text| is_sane(text)).map_or_else(Self::generate, |text| Self(text.to_owned()))
+        let client_id = headers.get(HEADER).and_then(|value| value.to_str().ok());
+        client_id
+            .filter(|text| is_safe_to_log(text))
+            .map_or_else(Self::generate, |text| Self(text.to_owned()))
     }
 
     /// Generates 64 pseudorandom bits, which hide the request count. IDs only need to be unique over a few days.
@@ -36,7 +38,7 @@ impl RequestId {
     }
 }
 
-fn is_sane(text: &str) -> bool {
+fn is_safe_to_log(text: &str) -> bool {
     let sane = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':');
     !text.is_empty() && text.len() <= LENGTH_MAX && text.bytes().all(sane)
 }

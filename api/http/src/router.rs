@@ -16,9 +16,9 @@ use tower::service_fn;
 
 use crate::call::Call;
 use crate::csrf;
-use crate::describe::{Content, Doc};
 use crate::dispatch::{Routes, serve_route};
 use crate::endpoint::{Access, Endpoint, Methods};
+use crate::endpoint_doc::{Content, Doc};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
 use crate::rate_limit;
@@ -107,7 +107,8 @@ impl RouteTable {
         }
         let metrics = self.shared.metrics.endpoint(path);
         let (guarded, has_pattern) = (rate_limit::allows_guessing(path), path.contains('{'));
-        let endpoint = Endpoint { methods, access, doc, guarded, is_page, has_pattern, metrics };
+        let endpoint =
+            Endpoint { methods, access, doc, is_rate_limited: guarded, is_page, has_pattern, metrics };
         let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
         let service = service_fn(move |request| serve_route(route.clone(), request).map(Ok::<_, Infallible>));
         self.router = self.router.route(path, any_service(service));

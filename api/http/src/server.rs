@@ -356,7 +356,7 @@ where
     let activity = Activity::new();
     let (activity, serving) = (&activity, &serving);
     let service = service_fn(|request: http::Request<Incoming>| {
-        activity.request_began();
+        activity.request_started();
         let reply = routes.handle(peer, request.map(axum::body::Body::new));
         async move {
             let mut reply = reply.await;
@@ -408,7 +408,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_millis(200);
 
     /// Reads until the server closes the connection. The handler takes longer than the head timeout.
-    async fn until_closed(sent: &str) -> String {
+    async fn read_until_closed(sent: &str) -> String {
         let (_serve, serving) = watch::channel(ServerState::Normal);
         let (_close, closing) = watch::channel(false);
         let phase = ConnectionControl {
@@ -436,7 +436,7 @@ mod tests {
             (&[full_request, half].concat(), 1),
             (&full_request.repeat(2), 2),
         ] {
-            assert_eq!(until_closed(sent).await.matches("200 OK").count(), replies, "{sent}");
+            assert_eq!(read_until_closed(sent).await.matches("200 OK").count(), replies, "{sent}");
         }
     }
 }

@@ -30,7 +30,7 @@ pub struct ApiSettings {
     /// Sessions are renewed this long before they expire (`JWT_ACCESS_TOKEN_REFRESH`); zero disables renewal.
     pub session_refresh: Duration,
     /// How long to cache a resolver's confirmation that an administrator still exists with the same password.
-    pub membership_age: Duration,
+    pub revalidation_ttl: Duration,
     /// Whether a form field may carry the CSRF token (`JWT_CSRF_CHECK_FORM`).
     pub csrf_from_form: bool,
     /// Where `/` redirects (`SITE_ROOT_REDIRECT`); disabled if empty.
@@ -64,7 +64,7 @@ impl Default for ApiSettings {
             session_lifetime: Duration::from_secs(1800),
             session_max_lifetime: Duration::from_secs(12 * 3600),
             session_refresh: Duration::from_secs(300),
-            membership_age: Duration::from_secs(10),
+            revalidation_ttl: Duration::from_secs(10),
             csrf_from_form: true,
             root_redirect: String::new(),
             metrics_clients: ["127.0.0.0/8", "::1"].iter().filter_map(|text| text.parse().ok()).collect(),

@@ -7,19 +7,19 @@ use http::Extensions;
 use tessera_node::Node;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::auth::admin_recheck::MembershipCache;
+use crate::auth::admin_recheck::RevalidationCache;
 use crate::metrics::Metrics;
-use crate::page::ErrorPages;
+use crate::page_request::ErrorPages;
 use crate::rate_limit::FailureLimiter;
 use crate::rate_limit::writes::WriteLimiter;
 use crate::settings::ApiSettings;
-use crate::uploads::{Uploads, memory_max};
+use crate::upload_budget::{UploadBudget, memory_limit};
 
 /// Concurrent imports of token files on a node. The contents of a file with half a million tokens take about 150 MB.
 const IMPORTS_MAX: usize = 2;
 
 /// With less memory than this, only one import runs at a time.
-const MEMORY_FOR_IMPORTS: usize = 2 * 1024 * 1024 * 1024;
+const PARALLEL_IMPORT_MEMORY: usize = 2 * 1024 * 1024 * 1024;
 
 /// How long an import waits for another one to end.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -30,7 +30,7 @@ pub struct SharedState {
     pub metrics: Metrics,
     pub started: Instant,
     /// The memory budget for uploads.
-    pub(crate) uploads: Uploads,
+    pub(crate) uploads: UploadBudget,
     /// Limits concurrent token imports, each of which holds its parsed file in memory.
     pub(crate) imports: Arc<Semaphore>,
     /// Rate limits failed logins.
@@ -38,7 +38,7 @@ pub struct SharedState {
     /// Rate limits log writes without a verified credential.
     pub(crate) writes: WriteLimiter,
     /// Cached resolver checks of administrators.
-    pub membership: MembershipCache,
+    pub revalidations: RevalidationCache,
     pub(crate) error_pages: ErrorPages,
     extensions: Mutex<Extensions>,
 }
@@ -53,17 +53,17 @@ impl SharedState {
         settings: ApiSettings,
         error_pages: ErrorPages,
     ) -> Result<Self, prometheus::Error> {
-        let memory = memory_max();
-        let imports = if memory < MEMORY_FOR_IMPORTS { 1 } else { IMPORTS_MAX };
+        let memory = memory_limit();
+        let imports = if memory < PARALLEL_IMPORT_MEMORY { 1 } else { IMPORTS_MAX };
         Ok(Self {
             node,
             failures: FailureLimiter::new(settings.limits.clone()),
             writes: WriteLimiter::new(settings.limits.clone()),
-            membership: MembershipCache::new(settings.membership_age),
+            revalidations: RevalidationCache::new(settings.revalidation_ttl),
             settings,
             metrics: Metrics::new()?,
             started: Instant::now(),
-            uploads: Uploads::new(memory),
+            uploads: UploadBudget::new(memory),
             imports: Arc::new(Semaphore::new(imports)),
             error_pages,
             extensions: Mutex::default(),

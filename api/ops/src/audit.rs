@@ -1,15 +1,15 @@
 //! Searches of the audit log.
 
 pub mod filter;
-pub mod history;
 pub mod labels;
 pub mod last_login;
-pub mod search;
+pub mod search_form;
+pub mod user_history;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Pattern, Query};
-use tessera_core::decide::admins::audit::ViewAudit;
+use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_core::decision::Refusal;
 use tessera_core::user_input::unicode_forms;
 use tessera_node::ListPermits;

@@ -7,7 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::cluster::key_rotation::SwitchKey;
-use tessera_core::decide::cluster::membership::{AuditClusterCommand, RetireNode};
+use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, RetireNode};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::KeyId;
 

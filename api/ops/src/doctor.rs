@@ -59,8 +59,8 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::AdminMfaOverridden { administrators, policy } => {
             access::mfa_overridden(language, administrators, policy)
         }
-        Finding::AdminWithoutToken(administrators) => access::without_token(language, administrators),
-        Finding::AdminsUnchecked(resolver) => access::unchecked(language, resolver),
+        Finding::AdminWithoutToken(administrators) => access::admins_without_token(language, administrators),
+        Finding::AdminsUnchecked(resolver) => access::unchecked_resolver(language, resolver),
         Finding::SafeDefaultOff { setting, .. } => access::safe_default(language, *setting),
         Finding::UnsignedRadius(client) => access::unsigned_radius(language, client),
         Finding::UnlimitedPairing(tokens) => access::unlimited_pairing(language, tokens),
@@ -70,7 +70,9 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
             cluster::certificate(language, *certificate, nodes, *expires_at, *days_left < 0)
         }
         Finding::NoRecentBackup(last) => cluster::backup(language, *last),
-        Finding::NoSpareVoter { voters, unreachable } => cluster::no_spare(language, *voters, unreachable),
+        Finding::NoSpareVoter { voters, unreachable } => {
+            cluster::no_spare_voter(language, *voters, unreachable)
+        }
         Finding::NodesUnreachable(nodes) => cluster::unreachable(language, nodes),
     }
 }

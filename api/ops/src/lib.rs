@@ -8,9 +8,9 @@
 pub mod audit;
 pub mod cluster;
 pub mod doctor;
-pub mod enroll;
+pub mod enroll_params;
+pub mod license_upload;
 pub mod radius_clients;
 pub mod reporting;
-pub mod subscription;
 pub mod token_import;
-pub mod users;
+pub mod user_paging;

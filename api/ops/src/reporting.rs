@@ -1,6 +1,6 @@
 //! Reads and deletes reports of token counts.
 
-mod stored;
+mod reader;
 pub mod trend;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,14 +9,14 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::audit::ReportRowV1;
-use tessera_core::decide::reports::count::TokenStatus;
 use tessera_core::decide::reports::count_history::{DeleteReports, DeletionWatermarks, ViewReports};
+use tessera_core::decide::reports::token_counts::TokenStatus;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 
-use self::stored::Reports;
+use self::reader::Reports;
 use crate::audit::filter::parse_date;
 
 pub const DAY_MS: u64 = 86_400_000;

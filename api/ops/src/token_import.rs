@@ -7,21 +7,21 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::GENERIC_CODE;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Lines, Reply, xml_failure, xml_success};
-use tessera_api_http::uploads::offload_if_large;
+use tessera_api_http::upload_budget::offload_if_large;
 use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::{Format, Options};
-use tessera_core::import::owners::OwnerMode;
+use tessera_core::import::owner_mode::OwnerMode;
 use tessera_core::import::pskc::Protection;
 use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken};
 use tessera_core::secret::SecretText;
-use tessera_core::text_file::decode_text;
+use tessera_core::text_encoding::decode_text;
 use tessera_core::user::RealmName;
 use tessera_node::{ImportJob, ImportJobError, Node, RunError, TokenFile};
 use tokio::sync::OwnedSemaphorePermit;
 
 /// The maximum number of failed rows listed in the summary.
-const NAMED_FAILURES_MAX: usize = 20;
+const LISTED_FAILURES_MAX: usize = 20;
 
 pub enum ImportReplyFormat {
     /// JSON, used when the file was sent as a plain form field.
@@ -95,7 +95,7 @@ pub fn stream_progress(
     sender.send(&header);
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
     tokio::spawn(async move {
-        let end = import.run(&mut |reports| sender.send(&json!({ "rows": rows_of(&reports) }))).await;
+        let end = import.run(&mut |reports| sender.send(&json!({ "rows": rows_json(&reports) }))).await;
         sender.send(&match end {
             Ok(()) => json!({ "done": true }),
             Err(stopped) => stop_line(&stopped),
@@ -252,7 +252,7 @@ impl Summary {
         }
         if !self.failed.is_empty() {
             let named: Vec<String> =
-                self.failed.iter().take(NAMED_FAILURES_MAX).map(ToString::to_string).collect();
+                self.failed.iter().take(LISTED_FAILURES_MAX).map(ToString::to_string).collect();
             message.push_str(&format!("; {} {verb} not: {}", self.failed.len(), named.join("; ")));
         }
         let mut options = vec![("imported", self.imported.to_string())];
@@ -276,7 +276,7 @@ fn failures(failed: &[ImportError]) -> Vec<Value> {
     failed.iter().map(|error| json!({ "line": error.line_number, "reason": error.problem })).collect()
 }
 
-fn rows_of(reports: &[RowReport]) -> Vec<Value> {
+fn rows_json(reports: &[RowReport]) -> Vec<Value> {
     let row = |report: &RowReport| {
         let (outcome, reason) = match &report.outcome {
             ImportOutcome::Created => ("created", None),

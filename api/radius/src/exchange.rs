@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
-use tessera_api_http::guard::{self, LimitState, RejectionDelay, guarded};
 use tessera_api_http::reply::ReplyOutcome;
 use tessera_api_http::request_id::RequestId;
+use tessera_api_http::throttle::{self, LimitState, RejectionDelay, guarded};
 use tessera_core::algo::radius::dictionary::{
     CALLING_STATION_ID, EAP_MESSAGE, PROXY_STATE, REPLY_MESSAGE, ReplyAttribute, STATE, USER_NAME,
     USER_PASSWORD,
@@ -74,7 +74,7 @@ impl AdmittedRequest {
         let client = self.peer.ip().to_string();
         let networks = shared.failures.client_keys(&client);
         let keys = shared.failures.radius_keys(&networks, &user, &shared.node.configuration().settings);
-        if guard::rate_limited(shared, &keys).is_some() {
+        if throttle::rate_limited(shared, &keys).is_some() {
             return Ok(RadiusAnswer::Reject);
         }
         let limit_state = LimitState::new(networks, &keys);
@@ -87,7 +87,7 @@ impl AdmittedRequest {
             ..Caller::default()
         };
         let answer = self.answer(login, &caller, &limit_state).await;
-        guard::record_outcome(shared, keys, &limit_state, outcome(&answer));
+        throttle::record_outcome(shared, keys, &limit_state, outcome(&answer));
         rejection_delay.wait(shared, &limit_state, outcome(&answer)).await;
         answer
     }

@@ -86,7 +86,7 @@ async fn connection(
     };
     let (mut incoming, mut outgoing) = tokio::io::split(stream);
     let (replies, mut finished) = mpsc::channel::<Vec<u8>>(IN_FLIGHT_MAX);
-    let reading = async {
+    let read_loop = async {
         while let (Ok(permit), Some(packet)) =
             (replies.clone().reserve_owned().await, read(&mut incoming).await)
         {
@@ -103,7 +103,7 @@ async fn connection(
         // The writer finishes after the last in-flight request.
         std::future::pending::<()>().await;
     };
-    let writing = async {
+    let write_loop = async {
         while let Some(reply) = finished.recv().await {
             timeout(IO_TIMEOUT, outgoing.write_all(&reply)).await.ok()?.ok()?;
             timeout(IO_TIMEOUT, outgoing.flush()).await.ok()?.ok()?;
@@ -111,8 +111,8 @@ async fn connection(
         timeout(IO_TIMEOUT, outgoing.shutdown()).await.ok()?.ok()
     };
     tokio::select! {
-        () = reading => {}
-        _ = writing => {}
+        () = read_loop => {}
+        _ = write_loop => {}
     }
 }
 

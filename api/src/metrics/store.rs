@@ -31,7 +31,7 @@ enum Unit {
 }
 
 impl Unit {
-    fn show(self, value: u64) -> String {
+    fn format(self, value: u64) -> String {
         match self {
             Self::Micros => seconds(value),
             Self::Plain => value.to_string(),
@@ -47,7 +47,7 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     let (metrics, status) = (store.metrics(), store.status());
     let groups = [raft(&metrics, &status), log(&metrics), history(&metrics), consistency(&metrics, &status)];
     for (name, kind, help, value) in groups.into_iter().flatten() {
-        single(text, name, kind, help, value);
+        write_scalar(text, name, kind, help, value);
     }
     let distributions = store.distributions();
     for (name, help, unit, values) in [
@@ -120,7 +120,12 @@ fn raft(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
             "Retried commits that had already been applied.",
             metrics.duplicates,
         ),
-        ("raft_commit_failures_total", Counter, "Commits that ended without a result.", metrics.commit_failures),
+        (
+            "raft_commit_failures_total",
+            Counter,
+            "Commits that ended without a result.",
+            metrics.commit_failures,
+        ),
         ("raft_records", Gauge, "Records in the state.", metrics.records),
     ]
 }
@@ -258,11 +263,11 @@ fn keys(text: &mut String, call: &Call) {
 }
 
 pub(crate) fn family(text: &mut String, name: &str, kind: MetricType, help: &str) {
-    head(text, name, kind.label(), help);
+    write_header(text, name, kind.label(), help);
 }
 
 // Writing to a String cannot fail, here and below.
-fn head(text: &mut String, name: &str, kind: &str, help: &str) {
+fn write_header(text: &mut String, name: &str, kind: &str, help: &str) {
     let _ = writeln!(text, "# HELP tessera_{name} {help}\n# TYPE tessera_{name} {kind}");
 }
 
@@ -275,7 +280,7 @@ pub(crate) fn sample(text: &mut String, name: &str, labels: &[(&str, &dyn Displa
     };
 }
 
-pub(crate) fn single(text: &mut String, name: &str, kind: MetricType, help: &str, value: u64) {
+pub(crate) fn write_scalar(text: &mut String, name: &str, kind: MetricType, help: &str, value: u64) {
     family(text, name, kind, help);
     match kind {
         MetricType::Micros => sample(text, name, &[], seconds(value)),
@@ -284,13 +289,13 @@ pub(crate) fn single(text: &mut String, name: &str, kind: MetricType, help: &str
 }
 
 fn histogram(text: &mut String, name: &str, help: &str, unit: Unit, values: &Distribution) {
-    head(text, name, "histogram", help);
+    write_header(text, name, "histogram", help);
     let bucket = format!("{name}_bucket");
     for (limit, count) in &values.buckets {
-        sample(text, &bucket, &[("le", &unit.show(*limit))], count);
+        sample(text, &bucket, &[("le", &unit.format(*limit))], count);
     }
     sample(text, &bucket, &[("le", &"+Inf")], values.count);
-    sample(text, &format!("{name}_sum"), &[], unit.show(values.sum));
+    sample(text, &format!("{name}_sum"), &[], unit.format(values.sum));
     sample(text, &format!("{name}_count"), &[], values.count);
 }
 
@@ -305,7 +310,7 @@ mod tests {
     #[test]
     fn microseconds_are_exported_as_seconds() {
         let mut text = String::new();
-        single(&mut text, "raft_sync_last_seconds", MetricType::Micros, "Help.", 1_002_003);
+        write_scalar(&mut text, "raft_sync_last_seconds", MetricType::Micros, "Help.", 1_002_003);
         assert_eq!(
             text,
             "# HELP tessera_raft_sync_last_seconds Help.\n# TYPE tessera_raft_sync_last_seconds gauge\n\

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::server::{ADMIN, Admin, Server, TestResponse};
 
 /// Sends a request with only an API key.
-async fn with_key(server: &Server, key: &str, method: &str, path: &str, form: &str) -> TestResponse {
+async fn send_with_key(server: &Server, key: &str, method: &str, path: &str, form: &str) -> TestResponse {
     let request = Request::builder()
         .method(method)
         .uri(path)
@@ -65,7 +65,7 @@ async fn api_key_is_limited_to_its_scopes() {
         ("GET", "/admins/list", "", StatusCode::FORBIDDEN),
         ("POST", "/admins/keys/create", "name=x&scope=admin", StatusCode::FORBIDDEN),
     ] {
-        let answer = with_key(&server, &key, method, path, form).await;
+        let answer = send_with_key(&server, &key, method, path, form).await;
         assert_eq!(answer.status, status, "{method} {path}: {}", answer.text());
         let expected = if status == StatusCode::OK { json!(null) } else { json!(410) };
         assert_eq!(answer.json()["result"]["error"]["code"], expected, "{method} {path}");
@@ -80,9 +80,12 @@ async fn api_key_is_limited_to_its_scopes() {
     // Policies apply to the key by its name.
     let only_admin = "name=p&scope=system&action=read,write&realm=*&user=admin&client=*";
     admin.post("/system/setPolicy", only_admin).await.value();
-    assert_eq!(with_key(&server, &key, "GET", "/system/getConfig", "").await.error().0, 410);
+    assert_eq!(send_with_key(&server, &key, "GET", "/system/getConfig", "").await.error().0, 410);
     assert_eq!(admin.post("/admins/keys/revoke", "name=deploy").await.value(), true);
     for key in [key.as_str(), "", "tsk.deploy.x"] {
-        assert_eq!(with_key(&server, key, "GET", "/admin/show", "").await.status, StatusCode::UNAUTHORIZED);
+        assert_eq!(
+            send_with_key(&server, key, "GET", "/admin/show", "").await.status,
+            StatusCode::UNAUTHORIZED
+        );
     }
 }

@@ -47,7 +47,7 @@ async fn newest_row(server: &Server) -> u64 {
     server.node.store().view().history().number
 }
 
-async fn verified(admin: &Admin<'_>) -> serde_json::Value {
+async fn verify_audit_log(admin: &Admin<'_>) -> serde_json::Value {
     let checked = admin.get("/cluster/history").await.value();
     assert_eq!((&checked["fault"], &checked["complete"]), (&json!(null), &json!(true)), "{checked}");
     assert_eq!(checked["verified"], checked["head"]);
@@ -61,7 +61,7 @@ async fn audit_log_is_verified_up_to_the_replicated_head() {
     for _ in 0..5 {
         server.get("/validate/ok").await;
     }
-    let checked = verified(&admin).await;
+    let checked = verify_audit_log(&admin).await;
     let head = checked["head"]["row"].as_u64().unwrap();
     assert!(head >= 5);
     let row = admin.get(&format!("/cluster/history?row={head}")).await.value();
@@ -87,7 +87,7 @@ async fn trimmed_audit_log_still_verifies() {
     assert_eq!(set.value()["setConfig audit.retention_rows"], true);
     let before = newest_row(&server).await;
     assert_eq!(server.node.trim_audit().await.unwrap(), before - 10);
-    let checked = verified(&admin).await;
+    let checked = verify_audit_log(&admin).await;
     assert_eq!(checked["anchor"]["row"], before - 10);
     assert_eq!(server.node.store().history().range(1, u64::MAX, 1000).unwrap()[0].number, before - 9);
     // The removal adds a row of its own, which is not removed right away.

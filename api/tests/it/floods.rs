@@ -53,13 +53,13 @@ async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &
 }
 
 /// Counts the transactions of a node against an allowance that refills while the test runs.
-struct Meter<'a> {
+struct CommitMeter<'a> {
     server: &'a Server,
     before: u64,
     began: Instant,
 }
 
-impl<'a> Meter<'a> {
+impl<'a> CommitMeter<'a> {
     fn start(server: &'a Server) -> Self {
         Self { server, before: Self::commits(server), began: Instant::now() }
     }
@@ -86,7 +86,7 @@ async fn every_route_limits_unauthenticated_writes() {
     for (number, line) in (0x0a00_0001_u32..).zip(lines) {
         let columns: Vec<&str> = line.split_whitespace().collect();
         let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[3]);
-        let meter = Meter::start(&server);
+        let meter = CommitMeter::start(&server);
         // Send the table's parameters, no parameters, and a fake session with invalid UTF-8.
         let fake = ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
         // These two delay each rejection by half a second.
@@ -107,7 +107,7 @@ async fn every_route_limits_unauthenticated_writes() {
 async fn flood_neither_blocks_logins_nor_hides_failures() {
     let server = Server::with(settings(10, 60)).await;
     let admin = set_up(&server).await;
-    let meter = Meter::start(&server);
+    let meter = CommitMeter::start(&server);
     for _ in 0..50 {
         assert_eq!(post(&server, CLIENT, "/validate/ok", "", "").await.value(), true);
         assert_eq!(post(&server, CLIENT, "/admin/show", "", "").await.status, StatusCode::UNAUTHORIZED);
@@ -134,10 +134,10 @@ async fn verified_logins_are_unlimited_and_waived_logins_skip_auditing() {
             assert_eq!(post(&server, CLIENT, "/validate/check", form, "").await.value(), true);
         }
     };
-    let before = Meter::commits(&server);
+    let before = CommitMeter::commits(&server);
     log_in("user=alice&pass=secret").await;
-    assert!(Meter::commits(&server) - before >= 400, "every login should be audited");
-    let meter = Meter::start(&server);
+    assert!(CommitMeter::commits(&server) - before >= 400, "every login should be audited");
+    let meter = CommitMeter::start(&server);
     log_in("user=bob&pass=anything").await;
     meter.expect_at_most(120, "waived logins");
 }
@@ -160,7 +160,7 @@ async fn password_only_session_is_subject_to_the_user_write_limit() {
             post(&server, from, "/userservice/login", &format!("login={login}&password=demo"), "").await;
         let session = opened.cookie("user_selfservice").unwrap();
         let (form, cookie) = (format!("session={session}&type=hmac"), format!("user_selfservice={session}"));
-        let meter = Meter::start(&server);
+        let meter = CommitMeter::start(&server);
         for _ in 0..500 {
             post(&server, from, path, &form, &cookie).await;
         }
@@ -181,15 +181,15 @@ async fn portal_limits_password_only_challenges_and_sessions() {
     let request = Request::get("/selfservice/confirm").header(COOKIE, &cookie).body(Body::empty()).unwrap();
     let page = server.send_from(CLIENT, request).await.text();
     let csrf = page.split("name=\"csrf_token\" value=\"").nth(1).unwrap().split('"').next().unwrap();
-    let (ask, meter) = (format!("do=ask&serial=S1&csrf_token={csrf}"), Meter::start(&server));
+    let (ask, meter) = (format!("do=ask&serial=S1&csrf_token={csrf}"), CommitMeter::start(&server));
     for _ in 0..500 {
         post(&server, CLIENT, "/selfservice/confirm", &ask, &cookie).await;
     }
-    assert!(Meter::commits(&server) - meter.before >= 100, "the requests were processed");
+    assert!(CommitMeter::commits(&server) - meter.before >= 100, "the requests were processed");
     meter.expect_at_most(2 * 120, "challenges");
 
     policy(&admin, "selfservice", "history").await;
-    let (other, meter) = (Ipv4Addr::new(192, 0, 2, 2), Meter::start(&server));
+    let (other, meter) = (Ipv4Addr::new(192, 0, 2, 2), CommitMeter::start(&server));
     for _ in 0..600 {
         if sign_in(other).await.status == StatusCode::TOO_MANY_REQUESTS {
             return;
@@ -214,7 +214,7 @@ async fn unknown_radius_users_are_subject_to_the_write_limit() {
     client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
     let (phase, serving) = watch::channel(ServerState::Normal);
     let served = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
-    let meter = Meter::start(&server);
+    let meter = CommitMeter::start(&server);
     for number in 0..100 {
         let mut request = PacketBuilder::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
         request.add(USER_NAME, format!("user{number}").as_bytes()).unwrap();

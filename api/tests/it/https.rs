@@ -66,13 +66,13 @@ async fn tls_port_accepts_only_tls() {
 const CLUSTER: &str = "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10";
 
 /// Returns a new CA, and a certificate it issued for one host.
-fn issued(host: &str) -> (IssuedCertificate, IssuedCertificate) {
+fn issue_certificate(host: &str) -> (IssuedCertificate, IssuedCertificate) {
     let ca = tls::new_ca(CLUSTER).unwrap();
     let certificate = tls::new_node(&ca, CLUSTER, 1, &[host.to_owned()]).unwrap();
     (ca, certificate)
 }
 
-fn parts(issued: &IssuedCertificate) -> Pem<'_> {
+fn as_pem(issued: &IssuedCertificate) -> Pem<'_> {
     Pem { certificates: issued.certificate_pem.as_bytes(), private_key: issued.private_key_pem.as_bytes() }
 }
 
@@ -81,10 +81,13 @@ fn parts(issued: &IssuedCertificate) -> Pem<'_> {
 async fn sni_selects_the_certificate_and_renewal_applies() {
     require("curl", &["--version"]);
     let server = Server::start().await;
-    let (internal, public, renewed) =
-        (issued("otp-0.nodes"), issued("otp.example.com"), issued("otp.example.com"));
+    let (internal, public, renewed) = (
+        issue_certificate("otp-0.nodes"),
+        issue_certificate("otp.example.com"),
+        issue_certificate("otp.example.com"),
+    );
     let hosts = vec!["otp-0.nodes".to_owned()];
-    let tls = Tls::new(parts(&public.1), Some((hosts, parts(&internal.1)))).unwrap();
+    let tls = Tls::new(as_pem(&public.1), Some((hosts, as_pem(&internal.1)))).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     let (_phase, phases) = watch::channel(ServerState::Normal);
@@ -103,8 +106,8 @@ async fn sni_selects_the_certificate_and_renewal_applies() {
     assert!(trusts(&public.0, "otp.example.com").await);
     assert!(trusts(&internal.0, "otp-0.nodes").await);
     assert!(!trusts(&internal.0, "otp.example.com").await && !trusts(&public.0, "otp-0.nodes").await);
-    tls.renew(parts(&renewed.1)).unwrap();
+    tls.renew(as_pem(&renewed.1)).unwrap();
     assert!(trusts(&renewed.0, "otp.example.com").await && !trusts(&public.0, "otp.example.com").await);
-    assert!(tls.renew(Pem { private_key: b"nothing", ..parts(&renewed.1) }).is_err());
+    assert!(tls.renew(Pem { private_key: b"nothing", ..as_pem(&renewed.1) }).is_err());
     assert!(trusts(&internal.0, "otp-0.nodes").await && trusts(&renewed.0, "otp.example.com").await);
 }

@@ -9,14 +9,14 @@ use tessera_api::{ApiSettings, Limits};
 
 use crate::server::Server;
 
-fn limited(client_refusals: u64, user_refusals: u64) -> ApiSettings {
+fn with_limits(client_refusals: u64, user_refusals: u64) -> ApiSettings {
     let limits = Limits { client_refusals, user_refusals, trusted: Vec::new() };
     ApiSettings { limits, ..ApiSettings::default() }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn repeated_guesses_are_throttled() {
-    let server = Server::with(limited(0, 3)).await;
+    let server = Server::with(with_limits(0, 3)).await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     for _ in 0..3 {
@@ -36,7 +36,7 @@ async fn repeated_guesses_are_throttled() {
 /// Wildcards can match one token in many ways, so the limit must apply to the resolved token.
 #[tokio::test(flavor = "multi_thread")]
 async fn other_spellings_allow_no_extra_guesses() {
-    let server = Server::with(limited(0, 3)).await;
+    let server = Server::with(with_limits(0, 3)).await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     for serial in ["H1", "H*", "*1"] {
@@ -56,7 +56,7 @@ async fn other_spellings_allow_no_extra_guesses() {
 /// An attacker guesses alice's token by serial while she logs in by name through another server.
 #[tokio::test(flavor = "multi_thread")]
 async fn throttled_login_keeps_its_otp_and_does_not_block_its_server() {
-    let server = Server::with(limited(5, 3)).await;
+    let server = Server::with(with_limits(5, 3)).await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     let check = async |from: u8, path: &str| {
@@ -96,7 +96,7 @@ async fn passing_a_trusted_address_does_not_bypass_limits() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_old_password_cannot_be_guessed_with_a_session() {
-    let server = Server::with(limited(0, 3)).await;
+    let server = Server::with(with_limits(0, 3)).await;
     let admin = server.admin().await;
     let change = async |old: &str| {
         admin.post("/tools/setPassword", &format!("old_password={old}&new_password=long+enough")).await

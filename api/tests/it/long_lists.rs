@@ -83,7 +83,7 @@ const LISTS: [List; 7] = [
 ];
 
 /// Creates users, a token for every second user, and some unassigned tokens.
-async fn fill(admin: &Admin<'_>) -> tempfile::TempDir {
+async fn populate(admin: &Admin<'_>) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("passwd");
     let mut users = String::new();
@@ -118,7 +118,7 @@ async fn fill(admin: &Admin<'_>) -> tempfile::TempDir {
 async fn long_list_matches_its_pages() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let _dir = fill(&admin).await;
+    let _dir = populate(&admin).await;
     for List { full_url, page, first, markers: (before, after), separator: comma } in LISTS {
         let answer = admin.get(full_url).await;
         assert_eq!(answer.status, StatusCode::OK, "{full_url}");

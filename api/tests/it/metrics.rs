@@ -104,9 +104,9 @@ async fn metrics_require_an_allowed_address_or_key() {
     assert_eq!(behind_a_proxy.status, StatusCode::FORBIDDEN, "the client behind the proxy is unknown");
     let form = format!("mayOverwriteClient={EXTERNAL_IP}");
     admin.post("/system/setConfig", &form).await.value();
-    let renamed = Request::get("/metrics?client=127.0.0.1").body(Body::empty()).unwrap();
-    let renamed = server.send_from(EXTERNAL_IP, renamed).await;
-    assert_eq!(renamed.status, StatusCode::FORBIDDEN, "the client parameter must not grant access");
+    let spoofed = Request::get("/metrics?client=127.0.0.1").body(Body::empty()).unwrap();
+    let spoofed = server.send_from(EXTERNAL_IP, spoofed).await;
+    assert_eq!(spoofed.status, StatusCode::FORBIDDEN, "the client parameter must not grant access");
     for (key, status) in [
         (key(&admin, "monitoring").await, StatusCode::OK),
         (key(&admin, "admin").await, StatusCode::FORBIDDEN),

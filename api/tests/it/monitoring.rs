@@ -16,7 +16,7 @@ async fn all_cases_on_leader_and_follower() {
 }
 
 /// Creates three tokens in myrealm (one disabled, one unassigned) and one without a realm.
-async fn fill(server: &Server, admin: &Admin<'_>) {
+async fn create_tokens(server: &Server, admin: &Admin<'_>) {
     server.realm(admin).await;
     admin.enroll("M1", "user=alice").await;
     admin.enroll("M2", "user=alice").await;
@@ -27,7 +27,7 @@ async fn fill(server: &Server, admin: &Admin<'_>) {
 
 async fn tokens_are_counted_by_state_and_realm(server: &Server) {
     let admin = server.admin().await;
-    fill(server, &admin).await;
+    create_tokens(server, &admin).await;
     let value = admin
         .get("/monitoring/tokens?realms=myrealm,nowhere&status=unassigned%26active,inactive")
         .await
@@ -51,7 +51,7 @@ async fn tokens_are_counted_by_state_and_realm(server: &Server) {
 
 async fn users_are_counted_by_resolver(server: &Server) {
     let admin = server.admin().await;
-    fill(server, &admin).await;
+    create_tokens(server, &admin).await;
     let realms = |count| json!({"myrealm": {"pwres": count}});
     assert_eq!(admin.get("/monitoring/userinfo?realms=myrealm").await.value(), json!({"Realms": realms(2)}));
     let active = admin.get("/monitoring/activeUsers?realms=myrealm").await.value();
@@ -78,7 +78,7 @@ async fn the_configuration_is_counted(server: &Server) {
 
 async fn permissions_limit_the_results(server: &Server) {
     let admin = server.admin().await;
-    fill(server, &admin).await;
+    create_tokens(server, &admin).await;
     let form =
         "name=numbers&scope=monitoring&action=tokens&user=admin&realm=myrealm&client=*&time=&active=True";
     assert_eq!(admin.post("/system/setPolicy", form).await.json()["result"]["status"], Value::Bool(true));

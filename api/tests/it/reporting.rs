@@ -17,7 +17,7 @@ async fn all_cases_on_leader_and_follower() {
 }
 
 /// Deletes reports left by earlier cases, then enrolls two tokens and removes one.
-async fn fill(server: &Server, admin: &Admin<'_>) {
+async fn create_reports(server: &Server, admin: &Admin<'_>) {
     server.realm(admin).await;
     assert!(admin.post("/reporting/delete_all", "status=*").await.value().is_u64());
     set_policy(admin, "reports", "reporting", "token_total,token_status%3Dactive%26assigned", "").await;
@@ -28,7 +28,7 @@ async fn fill(server: &Server, admin: &Admin<'_>) {
 
 async fn counts_are_reported_when_they_change(server: &Server) {
     let admin = server.admin().await;
-    fill(server, &admin).await;
+    create_reports(server, &admin).await;
     let reply = admin.get("/reporting/show?realms=myrealm&status=total&page=1&pagesize=2").await;
     assert!(!reply.text().contains('\n'), "the reply should be a single line");
     let reply = reply.json();
@@ -54,7 +54,7 @@ async fn counts_are_reported_when_they_change(server: &Server) {
 
 async fn period_falls_back_to_the_previous_count(server: &Server) {
     let admin = server.admin().await;
-    fill(server, &admin).await;
+    create_reports(server, &admin).await;
     let peak = async |query: &str| {
         let value = admin.get(&format!("/reporting/period?realms=myrealm&{query}")).await.value();
         value["realms"][0]["maxtokencount"]["total"].clone()
@@ -68,7 +68,7 @@ async fn period_falls_back_to_the_previous_count(server: &Server) {
 
 async fn reports_are_deleted(server: &Server) {
     let admin = server.admin().await;
-    fill(server, &admin).await;
+    create_reports(server, &admin).await;
     let delete = async |path: &str, form: &str| admin.post(&format!("/reporting/{path}"), form).await.value();
     assert_eq!(delete("delete_before", "date=2000-01-01&status=*").await, 0);
     assert_eq!(delete("delete_all", "realms=myrealm").await, 3);

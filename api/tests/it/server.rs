@@ -155,7 +155,7 @@ impl Server {
         let config = NodeConfig::parse(&ClusterSecrets::config(1, 0, 1), dir.path(), []);
         let config = config.unwrap_or_else(|problems| panic!("{problems:?}"));
         let server = Self::spawn(dir, config, settings).await;
-        server.ready().await;
+        server.wait_until_ready().await;
         server
     }
 
@@ -167,7 +167,7 @@ impl Server {
     }
 
     /// Waits until the node can serve.
-    pub(crate) async fn ready(&self) {
+    pub(crate) async fn wait_until_ready(&self) {
         let begin = Instant::now();
         while let Err(problem) = self.node.readiness() {
             assert!(begin.elapsed() < TEST_TIMEOUT, "the node is not ready: {problem}");
@@ -255,7 +255,7 @@ impl Admin<'_> {
     }
 
     /// Returns this session with different cookies.
-    pub(crate) fn with(&self, token: String, csrf: String) -> Self {
+    pub(crate) fn with_cookies(&self, token: String, csrf: String) -> Self {
         Self { server: self.server, token, csrf }
     }
 

@@ -43,7 +43,7 @@ impl TestCluster {
             servers.push(Server::spawn(dir, config, ApiSettings::default()).await);
         }
         for server in &servers {
-            server.ready().await;
+            server.wait_until_ready().await;
         }
         let first = records(&servers[0]).await;
         Self { servers, initial: first }

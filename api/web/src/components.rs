@@ -1,7 +1,7 @@
 //! Reusable UI components.
 
+pub(crate) mod audit_event;
 pub(crate) mod breadcrumbs;
-pub(crate) mod event;
 pub(crate) mod form;
 mod icon;
 mod note;

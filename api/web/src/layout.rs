@@ -113,11 +113,11 @@ impl Health {
             (_, Some(1)) => {
                 say!(language, "{nodes} nodes, tolerates 1 failure", "{nodes} Knoten, verkraftet 1 Ausfall")
             }
-            (_, Some(spare)) => {
+            (_, Some(tolerated)) => {
                 say!(
                     language,
-                    "{nodes} nodes, tolerates {spare} failures",
-                    "{nodes} Knoten, verkraftet {spare} Ausfälle"
+                    "{nodes} nodes, tolerates {tolerated} failures",
+                    "{nodes} Knoten, verkraftet {tolerated} Ausfälle"
                 )
             }
             (_, None) => language.say("No quorum", "Kein Quorum").to_owned(),
@@ -204,29 +204,32 @@ impl AdminLayout<'_> {
     /// Renders the shortcut list that `?` opens.
     fn shortcuts(&self) -> Markup {
         let language = self.language;
-        let everywhere = [
+        let global_keys = [
             ("/", language.say("search", "suchen")),
             ("?", language.say("show shortcuts", "Tastenkürzel anzeigen")),
             ("Esc", language.say("close", "schließen")),
         ];
-        let in_lists = [
+        let list_keys = [
             ("↑ ↓", language.say("move", "bewegen")),
             (
                 "x",
-                language.say("select; hold Shift to select a range", "auswählen; Bereich mit gedrückter Umschalttaste"),
+                language.say(
+                    "select; hold Shift to select a range",
+                    "auswählen; Bereich mit gedrückter Umschalttaste",
+                ),
             ),
             ("↵", language.say("open", "öffnen")),
         ];
-        let line = |(key, does): (&str, &str)| html! { dt { kbd { (key) } } dd { (does) } };
+        let line = |(key, action): (&str, &str)| html! { dt { kbd { (key) } } dd { (action) } };
         html! {
             section.card.shortcuts #shortcuts popover aria-label=(language.say("Keyboard shortcuts", "Tastenkürzel")) {
                 h2 { (language.say("Keyboard shortcuts", "Tastenkürzel")) }
                 dl.facts {
-                    @for key in everywhere { (line(key)) }
+                    @for key in global_keys { (line(key)) }
                     @for section in self.visible_sections { dt { kbd { "g" } " " kbd { (section.key()) } } dd { (section.name(language)) } }
                 }
                 h3 { (language.say("In lists", "In Listen")) }
-                dl.facts { @for key in in_lists { (line(key)) } }
+                dl.facts { @for key in list_keys { (line(key)) } }
                 label.tick { input type="checkbox" checked; (language.say("Enable keyboard shortcuts", "Tastenkürzel verwenden")) }
             }
         }

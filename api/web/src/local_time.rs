@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_core::audit::search::timestamp;
 use tessera_core::time::{DateTime, UnixMillis};
-use tessera_core::zone::Zone;
+use tessera_core::time_zone::Zone;
 
 use crate::components::Timestamp;
 use crate::components::timestamp::Day;
@@ -14,16 +14,21 @@ const DAY: u64 = 86_400;
 pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
     let (today, datetime) = (zone.wall_time(now), zone.wall_time(at));
     let yesterday = zone.wall_time(UnixMillis::from_seconds(now.seconds().saturating_sub(DAY)));
-    let date = |of: &tessera_core::zone::WallTime| (of.year, of.month, of.day);
-    let small = |number: u64| u8::try_from(number).unwrap_or_default();
-    let (month, day) = (small(datetime.month), small(datetime.day));
-    let seen = match date(&datetime) {
+    let date = |of: &tessera_core::time_zone::WallTime| (of.year, of.month, of.day);
+    let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();
+    let (month, day) = (to_u8(datetime.month), to_u8(datetime.day));
+    let relative_day = match date(&datetime) {
         same if same == date(&today) => Day::Today,
         before if before == date(&yesterday) => Day::Yesterday,
         (year, ..) if year == today.year => Day::ThisYear { month, day },
         (year, ..) => Day::Other { year: u16::try_from(year).unwrap_or(u16::MAX), month, day },
     };
-    Timestamp { exact: timestamp(at), day: seen, hour: small(datetime.hour), minute: small(datetime.minute) }
+    Timestamp {
+        exact: timestamp(at),
+        day: relative_day,
+        hour: to_u8(datetime.hour),
+        minute: to_u8(datetime.minute),
+    }
 }
 
 /// Converts `at` using the node's clock and time zone.
@@ -51,13 +56,13 @@ mod tests {
     fn days_start_at_local_midnight() {
         let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         let at = UnixMillis::from_seconds(1_797_550_200);
-        let seen = |now: u64| localize(&zone, UnixMillis::from_seconds(now), at);
-        let soon = seen(1_797_550_200 + 3600);
+        let local_at = |now: u64| localize(&zone, UnixMillis::from_seconds(now), at);
+        let soon = local_at(1_797_550_200 + 3600);
         assert_eq!((soon.day, soon.hour, soon.minute), (Day::Today, 0, 30));
         assert!(soon.exact.starts_with("2026-12-17T23:30:00"), "{}", soon.exact);
-        assert_eq!(seen(1_797_550_200 + DAY).day, Day::Yesterday);
-        assert_eq!(seen(1_797_550_200 + 5 * DAY).day, Day::ThisYear { month: 12, day: 18 });
-        assert_eq!(seen(1_797_550_200 + 40 * DAY).day, Day::Other { year: 2026, month: 12, day: 18 });
+        assert_eq!(local_at(1_797_550_200 + DAY).day, Day::Yesterday);
+        assert_eq!(local_at(1_797_550_200 + 5 * DAY).day, Day::ThisYear { month: 12, day: 18 });
+        assert_eq!(local_at(1_797_550_200 + 40 * DAY).day, Day::Other { year: 2026, month: 12, day: 18 });
     }
 
     #[test]

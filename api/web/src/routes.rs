@@ -4,7 +4,7 @@ use tessera_api_http::endpoint::{Access, IN_HANDLER, Methods, SESSION, needs, ne
 use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
-use crate::admin::cluster::{actions, add, backup, keys};
+use crate::admin::cluster::{actions, add_node, backup, keys};
 use crate::{admin, assets, selfservice};
 
 /// Adds the pages of the admin UI and of the self-service portal.
@@ -45,8 +45,8 @@ fn admin(table: RouteTable) -> RouteTable {
         .add_page("/manage/radius", Any, IN_HANDLER, admin::radius_clients::handler::page)
         .add_page("/manage/doctor", Get, needs(&access::READ), admin::doctor::handler::page)
         .add_page("/manage/cluster", Get, needs_local(&cluster::READ), admin::cluster::handler::page)
-        .add_page("/manage/cluster/add", Get, needs_local(&cluster::MEMBERS), add::handler::page)
-        .add_page("/manage/cluster/token", Post, needs(&cluster::MEMBERS), add::handler::invite)
+        .add_page("/manage/cluster/add", Get, needs_local(&cluster::MEMBERS), add_node::handler::page)
+        .add_page("/manage/cluster/token", Post, needs(&cluster::MEMBERS), add_node::handler::invite)
         .add_page("/manage/cluster/remove", Post, needs(&cluster::MEMBERS), actions::remove)
         .add_page("/manage/cluster/transfer", Post, needs(&cluster::MEMBERS), actions::transfer)
         .add_page("/manage/cluster/snapshot", Post, needs(&cluster::MAINTENANCE), actions::snapshot)
@@ -73,13 +73,13 @@ fn selfservice(mut table: RouteTable) -> RouteTable {
     }
     // Enrollment links need these routes even when LinOTP's app replaces the portal.
     let table = table
-        .add_page("/selfservice/link", Any, Open, selfservice::link::link)
-        .add_page("/selfservice/ready", Get, Open, selfservice::link::ready)
+        .add_page("/selfservice/link", Any, Open, selfservice::enrollment_link::link)
+        .add_page("/selfservice/ready", Get, Open, selfservice::enrollment_link::ready)
         .add_page("/selfservice/help", Get, Open, selfservice::login::handler::help)
         .add_page("/selfservice/language", Post, Open, admin::login::handler::language)
         .add_page("/selfservice/logout", Post, User, selfservice::login::handler::logout)
-        .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify::verify)
-        .add_page("/selfservice/waiting", Get, User, selfservice::confirm::poll);
+        .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify_token::verify)
+        .add_page("/selfservice/waiting", Get, User, selfservice::confirm_identity::poll);
     if table.shared.settings.selfservice_dir.is_some() {
         let table = table.add_page("/selfservice/", Get, Open, selfservice::linotp_app::start).add_page(
             "/selfservice/login",
@@ -93,14 +93,14 @@ fn selfservice(mut table: RouteTable) -> RouteTable {
     }
     table
         .add_page("/selfservice/login", Any, Open, selfservice::login::handler::login)
-        .add_page("/selfservice/confirm", Any, User, selfservice::confirm::confirm)
+        .add_page("/selfservice/confirm", Any, User, selfservice::confirm_identity::confirm)
         .add_page("/selfservice/", Get, User, selfservice::home::handler::home)
         .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::type_picker)
         .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::enroll_type)
         .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::detail_page)
-        .add_page("/selfservice/lost", Get, User, selfservice::recovery::handler::lost)
-        .add_page("/selfservice/moved", Get, User, selfservice::recovery::handler::new_phone)
-        .add_page("/selfservice/refused", Any, User, selfservice::recovery::handler::resync)
-        .add_page("/selfservice/pin", Any, User, selfservice::recovery::handler::pin)
+        .add_page("/selfservice/lost", Get, User, selfservice::troubleshooting::handler::lost)
+        .add_page("/selfservice/moved", Get, User, selfservice::troubleshooting::handler::new_phone)
+        .add_page("/selfservice/refused", Any, User, selfservice::troubleshooting::handler::resync)
+        .add_page("/selfservice/pin", Any, User, selfservice::troubleshooting::handler::pin)
         .add_page("/selfservice/history", Get, User, selfservice::history::handler::page)
 }

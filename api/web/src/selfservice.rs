@@ -4,18 +4,18 @@
 //! Forms send their action in the `do` field. The response is a redirect, unless it shows a one-time secret such as
 //! a seed.
 
-pub(crate) mod confirm;
+pub(crate) mod confirm_identity;
 mod context;
 pub(crate) mod enroll;
+pub(crate) mod enrollment_link;
 pub(crate) mod history;
 pub(crate) mod home;
 mod layout;
-pub(crate) mod link;
 pub(crate) mod linotp_app;
 pub(crate) mod login;
 mod pin;
-pub(crate) mod recovery;
 mod second_factor;
 pub(crate) mod test_login;
 pub(crate) mod token;
-pub(crate) mod verify;
+pub(crate) mod troubleshooting;
+pub(crate) mod verify_token;

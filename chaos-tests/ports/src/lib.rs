@@ -3,8 +3,8 @@
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 
 /// Below the ephemeral range, so that no outgoing connection takes the port of a stopped server.
-const FIRST: u16 = 10_000;
-const COUNT: u16 = 4000;
+const FIRST_PORT: u16 = 10_000;
+const PORT_COUNT: u16 = 4000;
 
 /// Reserves consecutive ports, for TCP and UDP on every local address, until this process ends. Returns the first.
 ///
@@ -12,14 +12,14 @@ const COUNT: u16 = 4000;
 #[expect(clippy::panic, reason = "only tests and benchmarks call this")]
 pub fn free_ports(count: u16) -> u16 {
     let reserve = |port| {
-        let reservation = UdpSocket::bind((Ipv4Addr::LOCALHOST, port + COUNT)).ok()?;
+        let reservation = UdpSocket::bind((Ipv4Addr::LOCALHOST, port + PORT_COUNT)).ok()?;
         UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port)).ok()?;
         TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).ok().map(|_| reservation)
     };
     // Nodes of a finished test may still contact their peers, so each process starts at a different port.
-    let end = COUNT - count;
+    let end = PORT_COUNT - count;
     let start = u16::try_from(std::process::id().wrapping_mul(97) % u32::from(end)).unwrap_or_default();
-    for first in (start..end).chain(0..start).map(|offset| FIRST + offset) {
+    for first in (start..end).chain(0..start).map(|offset| FIRST_PORT + offset) {
         if let Some(reservations) = (first..first + count).map(reserve).collect::<Option<Vec<_>>>() {
             reservations.leak();
             return first;

@@ -39,7 +39,7 @@ fn run() -> Result<ScenarioReport> {
         "rolling-restart" => block_on(measure::rolling_restart(times.unwrap_or(5))),
         "messages" => {
             let rounds = u64::try_from(times.unwrap_or(20)).context(USAGE)?;
-            block_on(sms_delivery::run_times(rounds))
+            block_on(sms_delivery::run_rounds(rounds))
         }
         _ => bail!(USAGE),
     }

@@ -9,15 +9,15 @@ use std::time::Duration;
 use crate::history::{Attempt, Outage, Outcome, Record};
 
 /// How long a client may take to notice a broken pooled connection.
-const BROKEN_CONNECTION: Duration = Duration::from_secs(5);
+const RECONNECT_GRACE: Duration = Duration::from_secs(5);
 
 /// Reports requests to live nodes that got no response or an unexpected one.
 pub fn violations(record: &Record) -> Vec<String> {
     let mut found = Vec::new();
     for attempt in &record.attempts {
-        let excused = record.outages.iter().any(|outage| is_explained_by_outage(outage, attempt));
+        let is_exempt = record.outages.iter().any(|outage| is_explained_by_outage(outage, attempt));
         match &attempt.outcome {
-            Outcome::Unanswered(_) | Outcome::NotSent if !excused => {
+            Outcome::Unanswered(_) | Outcome::NotSent if !is_exempt => {
                 found.push(format!("not answered by a node that was up: {attempt}"));
             }
             Outcome::Unexpected(_) => found.push(format!("unexpected response: {attempt}")),
@@ -34,7 +34,7 @@ pub fn violations(record: &Record) -> Vec<String> {
 fn is_explained_by_outage(outage: &Outage, attempt: &Attempt) -> bool {
     attempt.node.is_none_or(|node| node == outage.node)
         && outage.from <= attempt.ended
-        && outage.until.is_none_or(|until| attempt.started <= until.saturating_add(BROKEN_CONNECTION))
+        && outage.until.is_none_or(|until| attempt.started <= until.saturating_add(RECONNECT_GRACE))
 }
 
 #[cfg(test)]

@@ -11,11 +11,11 @@ use std::fmt::Write as _;
 
 use crate::cluster::COUNT_WINDOW;
 use crate::history::{Attempt, Outcome, Record, SentOtp, TokenCounters, TokenRead};
-use crate::linearizability::{self, Call, Specification, Verdict};
+use crate::linearizability_checker::{self, Call, Specification, Verdict};
 use crate::oracle::TokenKind;
 
 /// Maximum number of states searched per token (a few hundred megabytes).
-const LIMIT: usize = 2_000_000;
+const STATES_MAX: usize = 2_000_000;
 
 /// Number of calls to print on either side of a violation.
 const CONTEXT_CALLS: usize = 12;
@@ -53,9 +53,9 @@ impl Specification for HotpToken {
     fn apply(&self, (next, failures): &Counters, operation: &Operation) -> Option<Counters> {
         match operation {
             Operation::Read(observed) => {
-                let right = u64::try_from(observed.next_counter) == Ok(*next)
+                let is_consistent = u64::try_from(observed.next_counter) == Ok(*next)
                     && u64::try_from(observed.fail_count) == Ok(*failures);
-                right.then_some((*next, *failures))
+                is_consistent.then_some((*next, *failures))
             }
             Operation::Login { sent, accepted } => {
                 let fresh = match sent {
@@ -95,7 +95,7 @@ pub fn check(record: &Record) -> Report {
     let mut report = Report::default();
     for (serial, calls) in tokens {
         let (calls, texts): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
-        match linearizability::check(&HotpToken, &calls, LIMIT) {
+        match linearizability_checker::check(&HotpToken, &calls, STATES_MAX) {
             Verdict::Linearizable => report.linearizable = report.linearizable.saturating_add(1),
             Verdict::Undecided => report.undecided = report.undecided.saturating_add(1),
             Verdict::NotLinearizable(stuck) => {

@@ -45,9 +45,11 @@ fn differences(listings: &[Listing]) -> Vec<String> {
     let mut found = Vec::new();
     for (position, other) in listings.iter().enumerate().skip(1) {
         for serial in first.keys().chain(other.keys().filter(|serial| !first.contains_key(*serial))) {
-            let (here, on_other) = (first.get(serial), other.get(serial));
-            if here != on_other {
-                found.push(format!("{serial}: the first node shows {here:?}, node {position} shows {on_other:?}"));
+            let (expected, actual) = (first.get(serial), other.get(serial));
+            if expected != actual {
+                found.push(format!(
+                    "{serial}: the first node shows {expected:?}, node {position} shows {actual:?}"
+                ));
             }
         }
     }

@@ -18,14 +18,16 @@ pub fn violations(record: &Record) -> Vec<String> {
         readings.entry(&reading.serial).or_default().push(reading);
     }
     let mut found = Vec::new();
-    for (serial, mut of_token) in readings {
-        of_token.sort_by_key(|reading| reading.ended);
+    for (serial, mut reads) in readings {
+        reads.sort_by_key(|reading| reading.ended);
         let successes = attempts.get(serial).map(Vec::as_slice).unwrap_or_default();
-        for (position, later) in of_token.iter().enumerate() {
-            let mut before = of_token.iter().take(position);
-            let went_back =
+        for (position, later) in reads.iter().enumerate() {
+            let mut before = reads.iter().take(position);
+            let higher_read =
                 before.rfind(|earlier| earlier.ended < later.started && decreased(earlier, later, successes));
-            found.extend(went_back.map(|earlier| format!("counter decreased from {earlier:?} to {later:?}")));
+            found.extend(
+                higher_read.map(|earlier| format!("counter decreased from {earlier:?} to {later:?}")),
+            );
         }
     }
     found

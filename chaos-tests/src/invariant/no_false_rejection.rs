@@ -17,14 +17,14 @@ pub fn violations(record: &Record) -> Vec<String> {
     for attempt in &record.attempts {
         by_token.entry(&attempt.serial).or_default().push(attempt);
     }
-    by_token.values().flat_map(|of_token| violations_of_token(of_token)).collect()
+    by_token.values().flat_map(|attempts| violations_of_token(attempts)).collect()
 }
 
 fn violations_of_token(attempts: &[&Attempt]) -> Vec<String> {
     let mut found = Vec::new();
     let refused = attempts.iter().filter(|attempt| attempt.outcome == Outcome::Rejected);
     for (attempt, counter) in refused.filter_map(|attempt| Some((*attempt, attempt.counter()?))) {
-        let excused = attempts.iter().any(|other| {
+        let is_justified = attempts.iter().any(|other| {
             other.may_have_been_accepted()
                 && other.started <= attempt.ended
                 && other.counter().is_some_and(|used| used >= counter)
@@ -35,8 +35,8 @@ fn violations_of_token(attempts: &[&Attempt]) -> Vec<String> {
             .filter_map(|other| other.counter())
             .max();
         let next = used.map_or(0, |used| used.saturating_add(1));
-        let within = attempt.kind == TokenKind::Totp || counter.saturating_sub(next) < COUNT_WINDOW;
-        if !excused && within {
+        let in_window = attempt.kind == TokenKind::Totp || counter.saturating_sub(next) < COUNT_WINDOW;
+        if !is_justified && in_window {
             found.push(format!("a fresh OTP was rejected: {attempt}"));
         }
     }

@@ -17,7 +17,7 @@ pub fn violations(record: &Record) -> Vec<String> {
             None => accepted.entry(&attempt.serial).or_default().push((u64::MAX, attempt)),
         }
     }
-    accepted.values().flat_map(|of_token| violations_of_token(of_token)).collect()
+    accepted.values().flat_map(|logins| violations_of_token(logins)).collect()
 }
 
 fn violations_of_token(accepted: &[(u64, &Attempt)]) -> Vec<String> {
@@ -31,11 +31,11 @@ fn violations_of_token(accepted: &[(u64, &Attempt)]) -> Vec<String> {
             if another.counter().is_none() {
                 continue;
             }
-            let older_later = (other < counter && attempt.ended < another.started)
+            let is_out_of_order = (other < counter && attempt.ended < another.started)
                 || (counter < other && another.ended < attempt.started);
             if counter == other {
                 found.push(format!("accepted twice: {attempt}; and {another}"));
-            } else if older_later {
+            } else if is_out_of_order {
                 found.push(format!("OTP accepted after a later one: {attempt}; and {another}"));
             }
         }

@@ -15,7 +15,7 @@ pub fn violations(record: &Record) -> Vec<String> {
         let first = answer.unwrap_or(*until);
         first.saturating_sub(*from) > TIMEOUT
     };
-    spans(record)
+    quorum_periods(record)
         .iter()
         .filter(|span| unanswered(span))
         .map(|(from, answer, until)| {
@@ -31,12 +31,12 @@ pub fn violations(record: &Record) -> Vec<String> {
 
 /// Returns the time to the first response after each recovery of quorum, excluding startup.
 pub fn recoveries(record: &Record) -> Vec<Duration> {
-    let spans = spans(record);
+    let spans = quorum_periods(record);
     spans.iter().skip(1).filter_map(|(from, answer, _)| Some((*answer)?.saturating_sub(*from))).collect()
 }
 
 /// Returns the periods with a quorum as (start, first response to a request sent in the period, end).
-fn spans(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
+fn quorum_periods(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
     let mut answers: Vec<(Duration, Duration)> = record
         .attempts
         .iter()
@@ -50,7 +50,7 @@ fn spans(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
         .quorum_changes
         .iter()
         .zip(ends)
-        .filter(|(majority, until)| majority.exists && *until > *first)
+        .filter(|(majority, until)| majority.has_quorum && *until > *first)
         .map(|(majority, until)| {
             // Time before the first request does not count.
             let from = majority.from.max(*first);
@@ -73,7 +73,8 @@ mod tests {
     /// Checks a history in which quorum is lost at 10 s and regained at 20 s.
     #[track_caller]
     fn expect(attempts: &[crate::history::Attempt], violations: usize, recoveries: &[u64]) {
-        let majority = |(seconds, exists)| QuorumChange { from: Duration::from_secs(seconds), exists };
+        let majority =
+            |(seconds, exists)| QuorumChange { from: Duration::from_secs(seconds), has_quorum: exists };
         let majorities = [(0, true), (10, false), (20, true)].map(majority).to_vec();
         let record = Record { quorum_changes: majorities, ..record(attempts) };
         let found = super::violations(&record);

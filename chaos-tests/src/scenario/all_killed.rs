@@ -48,7 +48,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         }
         cluster.wait_accepted(LOGINS_BEFORE_KILL).await?;
         wait::until("requests to be answered", || async {
-            (clients.done() >= REQUESTS_BEFORE_KILL).then_some(())
+            (clients.completed() >= REQUESTS_BEFORE_KILL).then_some(())
         })
         .await?;
         wait::pause(Duration::from_millis(rng.between(0, 500))).await;
@@ -56,7 +56,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         clients.stop().await?;
         let before = cluster.history().record();
         cluster.restart(&cluster.ids()).await?;
-        check_after(cluster, &node_clients, &users, &before, round, rng).await?;
+        check_after_restart(cluster, &node_clients, &users, &before, round, rng).await?;
     }
     let record = cluster.history().record();
     summary.add("rounds", ROUNDS);
@@ -69,7 +69,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     Ok(())
 }
 
-async fn check_after(
+async fn check_after_restart(
     cluster: &Cluster,
     node_clients: &[TestClient],
     users: &[Token],

@@ -33,9 +33,9 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
 
     let started = cluster.history().now();
     let counter = rng.between(0, 9);
-    one_acceptance_each(&node_clients, &hotp, |_| counter).await?;
+    check_accepted_once(&node_clients, &hotp, |_| counter).await?;
     summary.add("3000 logins", format!("{} ms", (cluster.history().now() - started).as_millis()));
-    one_acceptance_each(&node_clients, &totp, |_| oracle::time_step()).await?;
+    check_accepted_once(&node_clients, &totp, |_| oracle::time_step()).await?;
 
     let record = cluster.history().record();
     summary.set_outcomes(&record);
@@ -64,7 +64,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
 }
 
 /// Sends one OTP per token to all nodes and checks that it is accepted exactly once.
-async fn one_acceptance_each(
+async fn check_accepted_once(
     node_clients: &[TestClient],
     tokens: &[Token],
     counter: impl Fn(&Token) -> u64,

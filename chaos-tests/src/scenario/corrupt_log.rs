@@ -19,7 +19,7 @@ use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 
 /// The error message must state the problem and the fix.
-const MESSAGE: [&str; 3] = ["corrupt", "wipe its data directory", "tessera cluster join"];
+const EXPECTED_PHRASES: [&str; 3] = ["corrupt", "wipe its data directory", "tessera cluster join"];
 
 /// The part of the log to corrupt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,7 +61,7 @@ async fn scenario(
     summary.add("exit status", status);
     summary.add("message", text.lines().last().unwrap_or_default());
     ensure!(!status.success(), "expected a startup failure, but the node exited with {status}");
-    for part in MESSAGE {
+    for part in EXPECTED_PHRASES {
         ensure!(text.contains(part), "the message does not say {part:?}:\n{text}");
     }
     ensure!(!text.contains("panicked"), "the node panicked:\n{text}");
@@ -101,15 +101,15 @@ fn largest_segment(data_dir: &Path) -> Result<PathBuf> {
 
 /// Corrupts a few bytes in the used part of a segment and returns their offset.
 fn corrupt(segment: &Path, part: LogPart) -> Result<u64> {
-    const CHANGED: usize = 8;
+    const CORRUPT_BYTES: usize = 8;
     let bytes = fs::read(segment)?;
     // The file is filled with zeros after the last record.
     let used = bytes.iter().rposition(|byte| *byte != 0).context("the segment is empty")?;
     let first = match part {
         LogPart::Middle => used / 2,
-        LogPart::Tail => used.saturating_sub(CHANGED),
+        LogPart::Tail => used.saturating_sub(CORRUPT_BYTES),
     };
-    let changed: Vec<u8> = bytes.iter().skip(first).take(CHANGED).map(|byte| byte ^ 0x55).collect();
+    let changed: Vec<u8> = bytes.iter().skip(first).take(CORRUPT_BYTES).map(|byte| byte ^ 0x55).collect();
     let offset = u64::try_from(first)?;
     OpenOptions::new().write(true).open(segment)?.write_all_at(&changed, offset)?;
     Ok(offset)

@@ -16,10 +16,10 @@ use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::wait;
 
-const FROZEN: Duration = Duration::from_secs(3);
+const FREEZE_DURATION: Duration = Duration::from_secs(3);
 
 /// Logins that must be accepted during each freeze.
-const LOGINS_EACH: usize = 50;
+const LOGINS_PER_FREEZE: usize = 50;
 
 pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
@@ -33,12 +33,12 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let follower = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
     let others: Vec<TestClient> =
         node_clients.iter().filter(|client| client.node != Some(follower)).cloned().collect();
-    let at_leader: TestClient = node_clients
+    let leader_client: TestClient = node_clients
         .iter()
         .find(|client| client.node == Some(leader))
         .cloned()
         .context("no client for the leader")?;
-    let term = term(&at_leader, leader).await?;
+    let term = term(&leader_client, leader).await?;
 
     let tokens = load::enroll_hotp(&node_clients, "ICE", 64, rng).await?;
     let mut clients = Load::default();
@@ -47,7 +47,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     }
     for _ in 0..2 {
         cluster.freeze(follower)?;
-        let (accepted, ()) = tokio::join!(cluster.wait_accepted(LOGINS_EACH), wait::pause(FROZEN));
+        let (accepted, ()) =
+            tokio::join!(cluster.wait_accepted(LOGINS_PER_FREEZE), wait::pause(FREEZE_DURATION));
         accepted?;
         cluster.thaw(follower)?;
         cluster.wait_ready(&[follower]).await?;
@@ -69,9 +70,9 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         "{} logins were not accepted",
         record.attempts.len() - accepted
     );
-    ensure!(cluster.leader(&at_leader).await? == leader, "the frozen follower caused a leader change");
-    let now = self::term(&at_leader, leader).await?;
-    ensure!(now == term, "the term went from {term} to {now}: there was an election");
+    ensure!(cluster.leader(&leader_client).await? == leader, "the frozen follower caused a leader change");
+    let new_term = self::term(&leader_client, leader).await?;
+    ensure!(new_term == term, "the term went from {term} to {new_term}: there was an election");
     invariant::check_history(&record)?;
     let listing = invariant::liveness::check(&node_clients, "ice", rng).await?;
     invariant::ensure_none(

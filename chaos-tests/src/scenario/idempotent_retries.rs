@@ -14,7 +14,7 @@ use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 const CONNECTIONS: usize = 32;
-const TOKENS_EACH: usize = 4;
+const TOKENS_PER_CLIENT: usize = 4;
 const KILLS: usize = 4;
 
 /// Kills one leader after another.
@@ -25,9 +25,9 @@ pub async fn run() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = load::enroll_hotp(&node_clients, "RETRY", CONNECTIONS * TOKENS_EACH, rng).await?;
+    let tokens = load::enroll_hotp(&node_clients, "RETRY", CONNECTIONS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
-    for chunk in tokens.chunks(TOKENS_EACH) {
+    for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
         clients.retrying_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     for _ in 0..KILLS {

@@ -1,4 +1,4 @@
-//! Tests the harness on known defects (`raft/src/fault.rs`).
+//! Tests the harness on known defects (`raft/src/fault_injection.rs`).
 //!
 //! Each is injected in all nodes and must be found by the invariant meant for it. Without the defect, the same scenario
 //! must find nothing.
@@ -21,11 +21,11 @@ use crate::test_client::{Listing, TestClient};
 use crate::wait;
 
 /// Number of requests that must complete before a fault is injected.
-const REQUESTS_BEFORE: usize = 200;
+const WARMUP_REQUESTS: usize = 200;
 
 /// How long entries are reported durable before they are written: well below an election timeout, since an election
 /// waits for the log.
-const REPORTED_EARLY: &str = "report-before-flush-ms 200";
+const EARLY_ACK_FAULT: &str = "report-before-flush-ms 200";
 
 /// About half of the kills lose nothing, because a node that had written the acknowledged entries is elected.
 const KILLS_MAX: usize = 20;
@@ -71,12 +71,12 @@ impl ViolationCounts {
     fn total(&self) -> usize {
         let Self {
             no_replay,
-            no_false_rejection: no_wrong_no,
-            monotonic_counters: never_back,
+            no_false_rejection: false_rejections,
+            monotonic_counters: decreases,
             nothing_lost,
-            linearizable: one_order,
+            linearizable: non_linearizable,
         } = self;
-        no_replay + no_wrong_no + never_back + nothing_lost + one_order
+        no_replay + false_rejections + decreases + nothing_lost + non_linearizable
     }
 }
 
@@ -144,7 +144,7 @@ pub async fn reported_before_flush(injected: Injected) -> Result<ScenarioReport>
         summary.add("acknowledged changes lost with the last kill", lost);
         check_detection(injected, &counts, &[("nothing_lost", lost)])
     };
-    let options = options(injected, REPORTED_EARLY);
+    let options = options(injected, EARLY_ACK_FAULT);
     scenario::run_with("reported_before_flush", 3, &options, body).await
 }
 
@@ -187,15 +187,15 @@ pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
             .find(|client| client.node != Some(leader))
             .context("there is no follower")?
             .clone();
-        let at = std::slice::from_ref(&follower);
+        let targets = std::slice::from_ref(&follower);
         let users = load::enroll_hotp(&node_clients, "AGAIN", 96, rng).await?;
         let guessed = load::enroll_hotp(&node_clients, "GUESSED", 16, rng).await?;
         let mut clients = Load::default();
         for chunk in users.chunks(6) {
-            clients.logins(chunk.to_vec(), at);
+            clients.logins(chunk.to_vec(), targets);
         }
         for chunk in guessed.chunks(2) {
-            clients.guesses(chunk.to_vec(), at);
+            clients.guesses(chunk.to_vec(), targets);
         }
         wait_for_requests(&clients).await?;
         for _ in 0..ROUNDS {
@@ -224,6 +224,8 @@ async fn drop_responses(cluster: &Cluster, leader: u64, follower: u64) {
 }
 
 async fn wait_for_requests(clients: &Load) -> Result<()> {
-    wait::until("requests to be answered", || async { (clients.done() >= REQUESTS_BEFORE).then_some(()) })
-        .await
+    wait::until("requests to be answered", || async {
+        (clients.completed() >= WARMUP_REQUESTS).then_some(())
+    })
+    .await
 }

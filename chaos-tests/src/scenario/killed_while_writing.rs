@@ -32,7 +32,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         for admin in 0..ADMINISTRATORS {
             clients.enrollments(&format!("W{round}-{admin}-"), rng.next_u64(), &node_clients);
         }
-        wait::until("an enrollment", || async { (clients.done() > 0).then_some(()) }).await?;
+        wait::until("an enrollment", || async { (clients.completed() > 0).then_some(()) }).await?;
         wait::pause(Duration::from_millis(rng.between(0, 700))).await;
         cluster.kill(&node).await?;
         clients.stop().await?;

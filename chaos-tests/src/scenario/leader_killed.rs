@@ -21,12 +21,12 @@ const KILLS: usize = 6;
 const FREEZES: usize = 4;
 
 /// Logins that must be accepted before each fault.
-const LOGINS_BETWEEN: usize = 30;
+const LOGINS_PER_ROUND: usize = 30;
 
 /// Clients, each with its own tokens.
 const CLIENTS: usize = 12;
 
-const TOKENS_EACH: usize = 40;
+const TOKENS_PER_CLIENT: usize = 40;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
@@ -57,12 +57,12 @@ async fn scenario(
     rounds: usize,
 ) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let tokens = load::enroll_hotp(&node_clients, "STORM", CLIENTS * TOKENS_EACH, rng).await?;
+    let tokens = load::enroll_hotp(&node_clients, "STORM", CLIENTS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
-    for chunk in tokens.chunks(TOKENS_EACH) {
+    for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
         clients.simultaneous_logins(chunk.to_vec(), &node_clients);
     }
-    break_leaders(cluster, rng, fault, rounds, LOGINS_BETWEEN).await?;
+    disrupt_leaders(cluster, rng, fault, rounds, LOGINS_PER_ROUND).await?;
     clients.stop().await?;
 
     let record = cluster.history().record();
@@ -75,7 +75,7 @@ async fn scenario(
 }
 
 /// Kills or freezes the leader `rounds` times, each time after `logins_between` more logins were accepted.
-pub(super) async fn break_leaders(
+pub(super) async fn disrupt_leaders(
     cluster: &mut Cluster,
     rng: &mut SeededRng,
     fault: Fault,

@@ -16,11 +16,11 @@ use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
-const CUTS: [Fault; 4] =
+const PARTITIONS: [Fault; 4] =
     [Fault::LeaderIsolated, Fault::LeaderOutboundCut, Fault::LeaderInboundCut, Fault::Bridge];
 
 /// Logins that must be accepted during each partition.
-const LOGINS_EACH: usize = 30;
+const LOGINS_PER_PARTITION: usize = 30;
 
 pub async fn run(options: &Options) -> Result<ScenarioReport> {
     scenario::run_with("leader_partition", 3, options, scenario).await
@@ -33,7 +33,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for (chunk, client) in tokens.chunks(8).zip(node_clients.iter().cycle()) {
         clients.logins(chunk.to_vec(), std::slice::from_ref(client));
     }
-    for cut in CUTS {
+    for cut in PARTITIONS {
         let leader = cluster.wait_leader().await?;
         let mut active_faults = ActiveFaults::default();
         cut.inject(cluster, rng, &mut active_faults).await?;
@@ -49,7 +49,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             format!("{} ms", elapsed.as_millis()),
         );
         wait::pause(Duration::from_secs(1)).await;
-        cluster.wait_accepted(LOGINS_EACH).await?;
+        cluster.wait_accepted(LOGINS_PER_PARTITION).await?;
         active_faults.heal(cluster).await?;
     }
     clients.stop().await?;

@@ -18,7 +18,7 @@ use crate::test_client::TestClient;
 use crate::wait;
 
 const CLIENTS: usize = 16;
-const TOKENS_EACH: usize = 8;
+const TOKENS_PER_CLIENT: usize = 8;
 
 /// How long to observe after the leader stops. Any longer gap would be a bug.
 const OBSERVATION_PERIOD: Duration = Duration::from_millis(2_500);
@@ -76,9 +76,9 @@ fn options() -> Options {
 pub(super) async fn start_load(cluster: &Cluster, rng: &mut SeededRng) -> Result<(Load, Vec<TestClient>)> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = load::enroll_hotp(&node_clients, "BUSY", CLIENTS * TOKENS_EACH, rng).await?;
+    let tokens = load::enroll_hotp(&node_clients, "BUSY", CLIENTS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
-    for chunk in tokens.chunks(TOKENS_EACH) {
+    for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
         clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     Ok((clients, node_clients))
@@ -105,8 +105,8 @@ async fn stop_leaders(
         let history = cluster.history().clone();
         let accepted = || async { history.accepted_since(stopped_at).then_some(()) };
         wait::until("a successful login after the leader stopped", accepted).await?;
-        let watched = cluster.history().now().saturating_sub(stopped_at);
-        wait::pause(OBSERVATION_PERIOD.saturating_sub(watched)).await;
+        let elapsed = cluster.history().now().saturating_sub(stopped_at);
+        wait::pause(OBSERVATION_PERIOD.saturating_sub(elapsed)).await;
         let gap = history.record().longest_gap(stopped_at);
         scenario::progress(cluster, &format!("{time} of {times}: {} ms without a success", gap.as_millis()));
         gaps.push(gap);
@@ -119,7 +119,7 @@ async fn stop_leaders(
 
 fn add_gaps(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
     gaps.sort_unstable();
-    let at = |part: usize| gaps.get((gaps.len() * part / 100).min(gaps.len().saturating_sub(1)));
+    let percentile = |part: usize| gaps.get((gaps.len() * part / 100).min(gaps.len().saturating_sub(1)));
     let ms = |gap: Option<&Duration>| gap.map_or(0, Duration::as_millis);
     summary.add("times", gaps.len());
     summary.add(
@@ -127,8 +127,8 @@ fn add_gaps(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
         format!(
             "min {} ms, median {} ms, p90 {} ms, max {} ms",
             ms(gaps.first()),
-            ms(at(50)),
-            ms(at(90)),
+            ms(percentile(50)),
+            ms(percentile(90)),
             ms(gaps.last())
         ),
     );

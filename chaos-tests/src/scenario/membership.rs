@@ -20,9 +20,9 @@ use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::wait;
 
-const TOKENS_EACH: usize = 30;
+const TOKENS_PER_NODE: usize = 30;
 /// Logins between two steps, so that every step happens under load.
-const LOGINS_BETWEEN: usize = 30;
+const LOGINS_PER_STEP: usize = 30;
 
 pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
@@ -38,7 +38,7 @@ struct Steps<'a> {
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
-    let tokens = Token::batch("GROW", 5 * TOKENS_EACH, TokenKind::Hotp, rng);
+    let tokens = Token::batch("GROW", 5 * TOKENS_PER_NODE, TokenKind::Hotp, rng);
     let node_clients = cluster.node_clients().await?;
     load::enroll_all(&node_clients, &tokens).await?;
     let observer = cluster.cluster_client().await?;
@@ -75,20 +75,20 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
 impl Steps<'_> {
     /// Starts clients that log in on the given node.
     async fn start_clients(&mut self, id: u64) -> Result<()> {
-        let chunk = self.tokens.split_off(self.tokens.len().saturating_sub(TOKENS_EACH));
+        let chunk = self.tokens.split_off(self.tokens.len().saturating_sub(TOKENS_PER_NODE));
         let node_clients = self.cluster.node_clients().await?;
         let client = node_clients
             .into_iter()
             .find(|client| client.node == Some(id))
             .context("no client for the node")?;
-        for part in chunk.chunks(TOKENS_EACH / 2) {
+        for part in chunk.chunks(TOKENS_PER_NODE / 2) {
             self.load.logins(part.to_vec(), std::slice::from_ref(&client));
         }
         Ok(())
     }
 
     async fn wait_for_logins(&self) -> Result<()> {
-        self.cluster.wait_accepted(LOGINS_BETWEEN).await
+        self.cluster.wait_accepted(LOGINS_PER_STEP).await
     }
 
     /// Waits until the members are exactly `expected` and all of them are voters.
@@ -110,15 +110,15 @@ impl Steps<'_> {
         let token = operator::join_token(self.cluster, &[1], &["token"]).await?;
         ensure!(token.node == id, "expected a join token for node {id}, got one for node {}", token.node);
         let peer = self.peer(1).await?;
-        let by_command = id.is_multiple_of(2);
-        let method = if by_command {
+        let uses_cli = id.is_multiple_of(2);
+        let method = if uses_cli {
             JoinMethod::Command
         } else {
             JoinMethod::Configuration { peer: &peer, token: &token.token }
         };
         let config = operator::provision(self.cluster, id, &method).await?;
         self.cluster.launch(id)?;
-        if by_command {
+        if uses_cli {
             self.join(&config.display().to_string(), &token.token, &[1]).await?;
         }
         self.cluster.wait_ready(&[id]).await?;

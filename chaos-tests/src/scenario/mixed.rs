@@ -39,7 +39,7 @@ const SEQUENCE: [&[Fault]; 15] = [
 ];
 
 /// Logins that must be accepted before each round, and after the last one.
-const LOGINS_BETWEEN: usize = 50;
+const LOGINS_PER_ROUND: usize = 50;
 
 /// Default for `TESSERA_CHAOS_NODES`.
 const NODES: u64 = 3;
@@ -65,7 +65,7 @@ pub async fn run() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     summary.add("nodes", cluster.ids().len());
     summary.add("network", "loopback addresses, with a proxy on every link");
-    let disk = if cluster.with_small_disk().is_some() { "a tmpfs, and a switch" } else { "a switch" };
+    let disk = if cluster.small_disk_node().is_some() { "a tmpfs, and a switch" } else { "a switch" };
     summary.add("disk-full method", disk);
     let node_clients = cluster.node_clients().await?;
     let tokens = Tokens::new(rng);
@@ -111,7 +111,7 @@ struct Tokens {
     /// Tokens whose OTPs are sent to all nodes concurrently.
     contested: Vec<Token>,
     /// Tokens whose logins rotate across the nodes.
-    owned: Vec<Token>,
+    regular: Vec<Token>,
     /// Tokens that an attacker tries to guess.
     guess_targets: Vec<Token>,
     /// Time-based tokens, sent to all nodes at once.
@@ -122,18 +122,18 @@ impl Tokens {
     fn new(rng: &mut SeededRng) -> Self {
         Self {
             contested: Token::batch("CONTESTED", 160, TokenKind::Hotp, rng),
-            owned: Token::batch("OWNED", 64, TokenKind::Hotp, rng),
+            regular: Token::batch("OWNED", 64, TokenKind::Hotp, rng),
             guess_targets: Token::batch("GUESSED", 12, TokenKind::Hotp, rng),
             totp: Token::batch("TIMED", 60, TokenKind::Totp, rng),
         }
     }
 
     fn all(&self) -> Vec<Token> {
-        [&self.contested, &self.owned, &self.guess_targets].into_iter().flatten().cloned().collect()
+        [&self.contested, &self.regular, &self.guess_targets].into_iter().flatten().cloned().collect()
     }
 
     async fn enroll(&self, node_clients: &[TestClient]) -> Result<()> {
-        for tokens in [&self.contested, &self.owned, &self.guess_targets, &self.totp] {
+        for tokens in [&self.contested, &self.regular, &self.guess_targets, &self.totp] {
             load::enroll_all(node_clients, tokens).await?;
         }
         Ok(())
@@ -144,7 +144,7 @@ impl Tokens {
         for chunk in self.contested.chunks(20) {
             clients.simultaneous_logins(chunk.to_vec(), node_clients);
         }
-        for chunk in self.owned.chunks(8) {
+        for chunk in self.regular.chunks(8) {
             clients.logins(chunk.to_vec(), node_clients);
         }
         for chunk in self.guess_targets.chunks(4) {
@@ -155,7 +155,7 @@ impl Tokens {
             clients.enrollments(&format!("NEW-{admin}-"), rng.next_u64(), node_clients);
         }
         clients.token_reads(self.contested.clone(), node_clients);
-        clients.token_reads([self.owned.clone(), self.guess_targets.clone()].concat(), node_clients);
+        clients.token_reads([self.regular.clone(), self.guess_targets.clone()].concat(), node_clients);
         clients
     }
 }
@@ -163,25 +163,25 @@ impl Tokens {
 /// Faults in random order, each once before any repeats.
 struct ShuffledFaults {
     all: Vec<Fault>,
-    left: Vec<Fault>,
+    remaining: Vec<Fault>,
 }
 
 impl ShuffledFaults {
     fn of(all: &[Fault]) -> Self {
-        Self { all: all.to_vec(), left: Vec::new() }
+        Self { all: all.to_vec(), remaining: Vec::new() }
     }
 
     fn next(&mut self, rng: &mut SeededRng) -> Option<Fault> {
-        if self.left.is_empty() {
-            self.left.clone_from(&self.all);
-            rng.shuffle(&mut self.left);
+        if self.remaining.is_empty() {
+            self.remaining.clone_from(&self.all);
+            rng.shuffle(&mut self.remaining);
         }
-        self.left.pop()
+        self.remaining.pop()
     }
 }
 
 async fn inject_faults(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<()> {
-    cluster.wait_accepted(LOGINS_BETWEEN).await?;
+    cluster.wait_accepted(LOGINS_PER_ROUND).await?;
     if let Some(seconds) = environment::optional_number("TESSERA_CHAOS_SECONDS") {
         return random_rounds(cluster, rng, Duration::from_secs(seconds)).await;
     }
@@ -227,7 +227,7 @@ async fn round(
     wait::pause(fault_duration).await;
     active_faults.heal(cluster).await?;
     scenario::progress(cluster, "healed");
-    cluster.wait_accepted(LOGINS_BETWEEN).await
+    cluster.wait_accepted(LOGINS_PER_ROUND).await
 }
 
 fn add_statistics(summary: &mut ScenarioReport, record: &Record) {

@@ -5,20 +5,20 @@
 
 use anyhow::Result;
 
-use super::leader_killed::{Fault, break_leaders};
+use super::leader_killed::{Fault, disrupt_leaders};
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::history::SentOtp;
 use crate::invariant;
 use crate::load::Load;
-use crate::phone;
+use crate::push_app;
 use crate::scenario::{self, ScenarioReport};
 
 /// How many leaders are killed.
 const KILLS: usize = 4;
 const PHONES: usize = 8;
 /// Logins that must be accepted before each kill.
-const LOGINS_BETWEEN: usize = 5;
+const LOGINS_PER_ROUND: usize = 5;
 
 pub async fn run() -> Result<ScenarioReport> {
     scenario::run("push_logins", 3, scenario).await
@@ -27,12 +27,12 @@ pub async fn run() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let observer = cluster.cluster_client().await?;
-    let phones = phone::enroll_phones(&observer, PHONES).await?;
+    let phones = push_app::enroll_phones(&observer, PHONES).await?;
     let mut clients = Load::default();
     for phone in phones {
         clients.push_logins(phone, &node_clients);
     }
-    break_leaders(cluster, rng, Fault::Killed, KILLS, LOGINS_BETWEEN).await?;
+    disrupt_leaders(cluster, rng, Fault::Killed, KILLS, LOGINS_PER_ROUND).await?;
     clients.stop().await?;
 
     let record = cluster.history().record();

@@ -51,11 +51,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         format!("{} after {} ms", answer.status, answer.elapsed.as_millis()),
     );
     ensure!(answer.status == 503 && answer.body.is_empty(), "not an empty 503: {answer:?}");
-    ensure!(
-        answer.elapsed > COMMIT_TIMEOUT / 2,
-        "got 503 after only {} ms",
-        answer.elapsed.as_millis()
-    );
+    ensure!(answer.elapsed > COMMIT_TIMEOUT / 2, "got 503 after only {} ms", answer.elapsed.as_millis());
     let ready = http::request(&url, "/readyz", None).await?;
     ensure!(ready.status == 503, "the survivor reports ready: {}", ready.status);
     let outcomes: Vec<Outcome> = join_all(tokens.iter().map(|token| client.login(token, 0))).await;
@@ -65,9 +61,9 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
 
     cluster.restart(&[other]).await?;
     cluster.wait_ready(&[survivor]).await?;
-    let two: Vec<TestClient> =
+    let live_clients: Vec<TestClient> =
         node_clients.iter().filter(|client| client.node != Some(leader)).cloned().collect();
-    logins_work_again(&two, &tokens).await?;
+    check_logins_succeed(&live_clients, &tokens).await?;
     cluster.restart(&[leader]).await?;
     let listing = invariant::liveness::check(&node_clients, "alone", rng).await?;
     let record = cluster.history().record();
@@ -80,7 +76,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
-async fn logins_work_again(node_clients: &[TestClient], tokens: &[Token]) -> Result<()> {
+async fn check_logins_succeed(node_clients: &[TestClient], tokens: &[Token]) -> Result<()> {
     for (token, client) in tokens.iter().zip(node_clients.iter().cycle()) {
         let outcome = client.login(token, 1).await;
         ensure!(

@@ -43,10 +43,10 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
                 failed = writes => failed,
             };
             summary.add(&format!("/readyz of the {role}"), reason?);
-            all_serve(cluster, &node_clients, &others, &mut tokens).await?;
+            wait_all_serving(cluster, &node_clients, &others, &mut tokens).await?;
             wait_for_status_warning(cluster, &writer, &others, hung).await?;
             cluster.clear_fault(hung, DISK_HANGS)?;
-            all_serve(cluster, &node_clients, &cluster.ids(), &mut tokens).await?;
+            wait_all_serving(cluster, &node_clients, &cluster.ids(), &mut tokens).await?;
         }
         invariant::ensure_none(
             "no_false_rejection",
@@ -59,7 +59,7 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
 async fn wait_for_status_warning(
     cluster: &Cluster,
     client: &TestClient,
-    at: &[u64],
+    node_ids: &[u64],
     hung: u64,
 ) -> Result<()> {
     wait::until("one leader, three reachable nodes and no failure tolerance", || async {
@@ -71,7 +71,11 @@ async fn wait_for_status_warning(
     .await?;
     let warning = format!("node {hung}: a write to its disk has stalled");
     wait::until(&warning, || async {
-        operator::run_ok(cluster, at, &["cluster", "status"]).await.ok()?.contains(&warning).then_some(())
+        operator::run_ok(cluster, node_ids, &["cluster", "status"])
+            .await
+            .ok()?
+            .contains(&warning)
+            .then_some(())
     })
     .await
 }
@@ -90,9 +94,9 @@ pub async fn minority() -> Result<ScenarioReport> {
                 ready_serves::wait_until_not_ready(cluster, node).await?,
             );
         }
-        all_serve(cluster, &node_clients, &majority, &mut tokens).await?;
+        wait_all_serving(cluster, &node_clients, &majority, &mut tokens).await?;
         cluster.network().heal();
-        all_serve(cluster, &node_clients, &cluster.ids(), &mut tokens).await
+        wait_all_serving(cluster, &node_clients, &cluster.ids(), &mut tokens).await
     })
     .await
 }
@@ -106,7 +110,7 @@ async fn enroll(
     Ok((node_clients, tokens.into_iter()))
 }
 
-async fn all_serve(
+async fn wait_all_serving(
     cluster: &mut Cluster,
     node_clients: &[TestClient],
     nodes: &[u64],

@@ -17,7 +17,7 @@ use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 const CONNECTIONS: usize = 32;
-const TOKENS_EACH: usize = 4;
+const TOKENS_PER_CLIENT: usize = 4;
 
 /// Restarts the leader first, then the others.
 pub async fn run() -> Result<ScenarioReport> {
@@ -45,9 +45,9 @@ pub async fn run_upgrading() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = load::enroll_hotp(&node_clients, "ROLL", CONNECTIONS * TOKENS_EACH, rng).await?;
+    let tokens = load::enroll_hotp(&node_clients, "ROLL", CONNECTIONS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
-    for chunk in tokens.chunks(TOKENS_EACH) {
+    for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
         clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     wait::pause(Duration::from_secs(1)).await;

@@ -24,11 +24,11 @@ const PIN: &str = "1234";
 
 /// Kills a node in each round.
 pub async fn run() -> Result<ScenarioReport> {
-    run_times(environment::number("TESSERA_MESSAGE_ROUNDS", ROUNDS)).await
+    run_rounds(environment::number("TESSERA_MESSAGE_ROUNDS", ROUNDS)).await
 }
 
 /// Like [`run`], with this many rounds.
-pub async fn run_times(rounds: u64) -> Result<ScenarioReport> {
+pub async fn run_rounds(rounds: u64) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         scenario(cluster, rng, summary, rounds).await
     };

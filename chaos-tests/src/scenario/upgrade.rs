@@ -26,9 +26,9 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         default_commit_timeout: true,
         ..Options::default()
     };
-    let body = async |cluster: &mut Cluster, choices: &mut SeededRng, report: &mut ScenarioReport| {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, report: &mut ScenarioReport| {
         let new_program = environment::program()?;
-        let (clients, sites) = measure::start_load(cluster, choices).await?;
+        let (clients, node_clients) = measure::start_load(cluster, rng).await?;
         let observer = cluster.cluster_client().await?;
         let status = || async { observer.client().cluster_status().await.ok() };
         let old_level = wait::until("the cluster status", status).await?.format_level;
@@ -56,8 +56,8 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         cluster.wait_accepted(LOGINS_PER_STEP).await?;
         clients.stop().await?;
         invariant::all_accepted(&cluster.history().record())?;
-        report.add("nodes with equal digests", invariant::equal_digests::check(&sites, 3).await?);
-        measure::finish(cluster, &sites, choices, report).await
+        report.add("nodes with equal digests", invariant::equal_digests::check(&node_clients, 3).await?);
+        measure::finish(cluster, &node_clients, rng, report).await
     };
     scenario::run_with("upgrade", 3, &options, body).await
 }

@@ -13,7 +13,7 @@ pub async fn run() -> Result<ScenarioReport> {
     scenario::run("zones", 3, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut SeededRng, report: &mut ScenarioReport) -> Result<()> {
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, report: &mut ScenarioReport) -> Result<()> {
     for (id, zone) in [(1, "east"), (2, "east"), (3, "west")] {
         cluster.terminate(id).await?;
         cluster.set_zone(id, zone);
@@ -26,8 +26,8 @@ async fn scenario(cluster: &mut Cluster, choices: &mut SeededRng, report: &mut S
     })
     .await?;
 
-    let (clients, sites) = measure::start_load(cluster, choices).await?;
-    let client = sites.first().context("the cluster has no node")?.client();
+    let (clients, node_clients) = measure::start_load(cluster, rng).await?;
+    let client = node_clients.first().context("the cluster has no node")?.client();
     let (zone, targets) = if cluster.wait_leader().await? == 3 { ("east", 1..=2) } else { ("west", 3..=3) };
     client.set_config("autopilot.leader_zone", zone, None).await?;
     let moved = || async { cluster.current_leader().await.filter(|id| targets.contains(id)) };
@@ -41,5 +41,5 @@ async fn scenario(cluster: &mut Cluster, choices: &mut SeededRng, report: &mut S
     cluster.kill(&[3]).await?;
     ensure!(cluster.wait_leader().await? != 3, "a dead node is reported as the leader");
     cluster.restart(&[3]).await?;
-    measure::finish(cluster, &sites, choices, report).await
+    measure::finish(cluster, &node_clients, rng, report).await
 }

@@ -1,7 +1,7 @@
 //! `tessera audit`: search and export the audit log, and verify its integrity on every node.
 
-mod file;
 mod search;
+mod verify_export;
 
 use std::path::PathBuf;
 
@@ -9,8 +9,8 @@ use clap::{Args, Subcommand};
 use serde::Serialize;
 use tessera_client::{Client, HistoryCheck};
 
-use super::connection::{Connected, Connection};
-use crate::exit::{Failed, Incomplete};
+use super::connection::{AdminClient, Connection};
+use crate::exit::{CheckFailed, CheckIncomplete};
 use crate::output::{self, DIGEST_CHARS, Format};
 
 #[derive(Debug, Subcommand)]
@@ -83,7 +83,7 @@ struct Report {
 impl Audit {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
         if let Self::Verify(Verify { file: Some(file), key: Some(key) }) = &self {
-            return file::verify(file, key, connection.format());
+            return verify_export::verify(file, key, connection.format());
         }
         let connected = connection.connect().await?;
         match self {
@@ -100,7 +100,7 @@ impl Audit {
 }
 
 /// Asks every node to verify its audit log, then compares the results.
-async fn verify_nodes(connected: Connected, format: Format) -> anyhow::Result<()> {
+async fn verify_nodes(connected: AdminClient, format: Format) -> anyhow::Result<()> {
     let status = connected.client.cluster_status().await?;
     let mut nodes = Vec::with_capacity(status.nodes.len());
     for node in status.nodes {
@@ -120,10 +120,10 @@ async fn verify_nodes(connected: Connected, format: Format) -> anyhow::Result<()
     print(&report, format)?;
     connected.finish()?;
     if !report.findings.is_empty() {
-        return Err(Failed("audit log verification failed".to_owned()).into());
+        return Err(CheckFailed("audit log verification failed".to_owned()).into());
     }
     if !unreachable.is_empty() {
-        return Err(Incomplete(format!("verification is incomplete: {}", unreachable.join("; "))).into());
+        return Err(CheckIncomplete(format!("verification is incomplete: {}", unreachable.join("; "))).into());
     }
     Ok(())
 }
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_bad_row_is_named() {
+    fn reports_the_first_bad_row() {
         assert_eq!(violation(&outcome(None)), None);
         assert_eq!(violation(&outcome(Some(31))).unwrap(), "node 2: row 31 is missing");
         assert_eq!(row(&outcome(Some(31)))[2..], ["11", "30", "20", "abababababababab", "BAD from row 31"]);

@@ -1,6 +1,6 @@
 //! `tessera backup`: create, verify and restore backups. Encryption happens in this process, not on a node.
 
-mod content;
+mod summary;
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +16,7 @@ use tessera_node::backup::{self, BackupKey, BackupSecret, BackupWriter, RestoreO
 use tessera_node::file;
 use tessera_node::keys::ClusterKeys;
 
-use self::content::show;
+use self::summary::show;
 use super::connection::{self, Connection};
 use super::prompt;
 use super::server::restrict_umask;
@@ -163,7 +163,8 @@ impl Create {
         if self.keep.is_some() && directory.is_none() {
             return Err(UsageError("--keep requires an existing directory".to_owned()).into());
         }
-        let file = directory.map_or_else(|| self.file.clone(), |directory| directory.join(name_at(now())));
+        let file =
+            directory.map_or_else(|| self.file.clone(), |directory| directory.join(backup_name(now())));
         let mut writer = BackupWriter::create(&file, &secret, self.include_cluster_key.as_deref())?;
         let connected = match connection.connect().await {
             Ok(connected) => connected,
@@ -271,7 +272,7 @@ impl Restore {
 }
 
 /// Returns the file name for a backup taken at `at`. The names sort chronologically.
-fn name_at(at: UnixMillis) -> String {
+fn backup_name(at: UnixMillis) -> String {
     format!("{NAME_PREFIX}{}{NAME_SUFFIX}", rfc3339(at).replace(['-', ':'], ""))
 }
 
@@ -311,14 +312,14 @@ mod tests {
     fn retention_removes_only_the_oldest_timestamped_backups() {
         let directory = tempfile::tempdir().unwrap();
         let second = 1000;
-        let backups = [3, 1, 4, 2].map(|at| name_at(UnixMillis(1_795_316_394_000 + at * second)));
+        let backups = [3, 1, 4, 2].map(|at| backup_name(UnixMillis(1_795_316_394_000 + at * second)));
         assert_eq!(backups[1], "tessera-20261122T025955Z.backup");
         for name in backups.iter().map(String::as_str).chain(["tessera-.backup", "tessera.backup"]) {
             std::fs::write(directory.path().join(name), name).unwrap();
         }
         keep_newest(directory.path(), 2).unwrap();
-        let left = |name: &String| directory.path().join(name).exists();
-        assert_eq!(backups.iter().map(left).collect::<Vec<_>>(), [true, false, true, false]);
+        let still_exists = |name: &String| directory.path().join(name).exists();
+        assert_eq!(backups.iter().map(still_exists).collect::<Vec<_>>(), [true, false, true, false]);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 4);
     }
 }

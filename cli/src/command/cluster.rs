@@ -4,16 +4,16 @@
 //! of `/cluster`. A command that changes the membership waits for the change to complete and reports progress
 //! on standard error. Interrupting the command does not cancel the change.
 
+mod bootstrap_marker;
 mod compare;
-mod marker;
-mod membership;
+mod init_and_join;
+mod join_token;
 mod progress;
 mod provision;
+mod remove_and_transfer;
 mod shrink;
 mod snapshot;
-mod start;
 mod status;
-mod token;
 
 use clap::Subcommand;
 
@@ -25,14 +25,14 @@ pub(crate) enum Cluster {
     #[command(after_help = "Example:\n  tessera cluster init --config /etc/tessera/node.toml\n\n\
         Run this on the node's machine while its data directory is empty. You can start the server before \
         or afterwards. With `bootstrap = true` in its configuration, a node bootstraps automatically.")]
-    Init(start::Init),
+    Init(init_and_join::Init),
     /// Reserve a node ID and create a one-time join token.
     #[command(
         after_help = "Examples:\n  tessera cluster token\n  tessera cluster token --lifetime 86400 --json\n\n\
         Node IDs are never reused. The node's certificate must contain the ID: `tessera cert node \
         --node-id ID`."
     )]
-    Token(token::Token),
+    Token(join_token::Token),
     /// Join this node to an existing cluster.
     #[command(
         after_help = "Example:\n  tessera cluster join --config /etc/tessera/node.toml --token TOKEN \\\n    \
@@ -41,7 +41,7 @@ pub(crate) enum Cluster {
         or afterwards. The cluster's addresses come from --peer, from the configuration, or from a server \
         (--url or the saved session)."
     )]
-    Join(start::Join),
+    Join(init_and_join::Join),
     /// Provision this machine unattended with a node ID, certificate and join token.
     #[command(after_help = "Example:\n  tessera cluster provision --config /etc/tessera/node.toml \\\n    \
         --ca-key ca-key.pem --url https://otp.example.com --user admin --password -\n\n\
@@ -58,18 +58,18 @@ pub(crate) enum Cluster {
     #[command(after_help = "Example:\n  tessera cluster remove 3\n\n\
         A leader transfers leadership first. The command fails if the remaining reachable nodes would not \
         form a quorum. The removed node shuts down; its ID and data directory cannot be reused.")]
-    Remove(membership::Remove),
+    Remove(remove_and_transfer::Remove),
     /// Replace a running or failed node with a new one.
     #[command(after_help = "Example:\n  tessera cluster replace 3\n\n\
         Prints the new node's ID and join token, then waits until the new node has joined and the old one \
         is removed. Also use this to recover a node that lost its data. With --json the command does not \
         wait.")]
-    Replace(token::Replace),
+    Replace(join_token::Replace),
     /// Transfer leadership to another node.
     #[command(
         after_help = "Examples:\n  tessera cluster transfer-leadership\n  tessera cluster transfer-leadership 2"
     )]
-    TransferLeadership(membership::TransferLeadership),
+    TransferLeadership(remove_and_transfer::TransferLeadership),
     /// Show each node's role, term and log position, and the cluster's failure tolerance.
     #[command(after_help = "Examples:\n  tessera cluster status\n  tessera cluster status --json")]
     Status(status::Status),
@@ -81,7 +81,7 @@ pub(crate) enum Cluster {
     Snapshot(snapshot::Snapshot),
     /// Drain the node at --url, remove it permanently and shut it down.
     #[command(after_help = "Example:\n  tessera cluster leave --url https://otp3.example.com:7480")]
-    Leave(membership::Leave),
+    Leave(remove_and_transfer::Leave),
 }
 
 impl Cluster {

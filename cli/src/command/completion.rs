@@ -10,7 +10,7 @@ use crate::output;
 /// Maximum number of serials offered.
 const TOKENS_MAX: u64 = 100;
 /// Request timeout in seconds; short, because the user is waiting at the prompt.
-const SECONDS: u64 = 2;
+const TIMEOUT_SECONDS: u64 = 2;
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera completion bash > /etc/bash_completion.d/tessera\n  \
@@ -22,14 +22,14 @@ pub(crate) struct Completion {
     shell: Option<Shell>,
     /// Print matching names instead of a script
     #[arg(long, hide = true)]
-    names: Option<Names>,
+    names: Option<NameKind>,
     /// Prefix of the names to print
     #[arg(long, hide = true, default_value = "")]
     begin: String,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-enum Names {
+enum NameKind {
     Realms,
     Resolvers,
     Tokens,
@@ -38,22 +38,24 @@ enum Names {
 impl Completion {
     pub(super) async fn run(&self, mut cli: clap::Command, connection: Connection) -> anyhow::Result<()> {
         if let Some(names) = self.names {
-            return self.print(names, Connection { timeout: SECONDS, ..connection }).await;
+            return self.print(names, Connection { timeout: TIMEOUT_SECONDS, ..connection }).await;
         }
         let Some(shell) = self.shell else { return Ok(()) };
         let mut script = Vec::new();
         clap_complete::generate(shell, &mut cli, "tessera", &mut script);
-        output::raw(with_names(shell, &String::from_utf8_lossy(&script)).as_bytes());
+        output::raw(add_name_completion(shell, &String::from_utf8_lossy(&script)).as_bytes());
         Ok(())
     }
 
-    async fn print(&self, names: Names, connection: Connection) -> anyhow::Result<()> {
+    async fn print(&self, names: NameKind, connection: Connection) -> anyhow::Result<()> {
         let connected = connection.connect().await?;
         let client = &connected.client;
         let found: Vec<String> = match names {
-            Names::Realms => client.list_realms().await?.into_iter().map(|realm| realm.name).collect(),
-            Names::Resolvers => client.list_resolvers().await?.into_iter().map(|found| found.name).collect(),
-            Names::Tokens => {
+            NameKind::Realms => client.list_realms().await?.into_iter().map(|realm| realm.name).collect(),
+            NameKind::Resolvers => {
+                client.list_resolvers().await?.into_iter().map(|found| found.name).collect()
+            }
+            NameKind::Tokens => {
                 let serial = Some(format!("{}*", self.begin));
                 let request = ShowRequest {
                     serial,
@@ -71,7 +73,7 @@ impl Completion {
 
 /// Adds dynamic name completion to clap's static script: by option in `bash` and `fish`, by value name in
 /// `zsh`.
-fn with_names(shell: Shell, script: &str) -> String {
+fn add_name_completion(shell: Shell, script: &str) -> String {
     match shell {
         Shell::Bash => {
             let script = script.replace("complete -F _tessera ", "complete -F _tessera_with_names ");

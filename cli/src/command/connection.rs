@@ -53,14 +53,14 @@ pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> any
 }
 
 /// An authenticated client, and the saved session to replace if the server renews it.
-pub(super) struct Connected {
+pub(super) struct AdminClient {
     pub(super) client: Client,
     saved: Option<Session>,
 }
 
 impl Connection {
     /// Returns options for one server, with no credentials and a short timeout.
-    pub(super) fn to(url: &str, ca: Option<PathBuf>) -> Self {
+    pub(super) fn for_url(url: &str, ca: Option<PathBuf>) -> Self {
         Self {
             url: vec![url.to_owned()],
             user: None,
@@ -120,18 +120,18 @@ impl Connection {
     /// that then receives another cluster's password.
     pub(super) fn trusted_ca(&self) -> anyhow::Result<Option<String>> {
         // An unusable session file must not stop commands that need no session.
-        self.given_ca_or(|| Self::sessions().ok()?.by_login_url(&self.url)?.ca.clone())
+        self.explicit_ca_or(|| Self::sessions().ok()?.by_login_url(&self.url)?.ca.clone())
     }
 
     /// Returns the CA certificates from `--ca` or `TESSERA_CA`, falling back to `saved_ca`.
-    fn given_ca_or(&self, known: impl FnOnce() -> Option<String>) -> anyhow::Result<Option<String>> {
+    fn explicit_ca_or(&self, saved_ca: impl FnOnce() -> Option<String>) -> anyhow::Result<Option<String>> {
         // The variable is not bound to `--ca`, because `tessera cert` uses that option for the cluster CA.
-        let set = || std::env::var_os("TESSERA_CA").filter(|path| !path.is_empty()).map(PathBuf::from);
-        match self.ca.clone().or_else(set) {
+        let from_env = || std::env::var_os("TESSERA_CA").filter(|path| !path.is_empty()).map(PathBuf::from);
+        match self.ca.clone().or_else(from_env) {
             // `--ca ''` selects the public CAs.
             Some(path) if path.as_os_str().is_empty() => Ok(None),
             Some(path) => prompt::read_text(path).map(Some),
-            None => Ok(known()),
+            None => Ok(saved_ca()),
         }
     }
 
@@ -142,7 +142,7 @@ impl Connection {
 
     /// Returns the saved session for `--url`, or the default session without that option.
     pub(super) fn saved(&self) -> anyhow::Result<Option<SavedSession>> {
-        Ok(Self::sessions()?.at(&self.url).cloned())
+        Ok(Self::sessions()?.for_urls(&self.url).cloned())
     }
 
     /// Builds the error for a missing session, listing the servers that have one.
@@ -150,12 +150,12 @@ impl Connection {
         let sessions = Self::sessions().unwrap_or_default();
         match (self.url.first(), sessions.server_urls().as_slice()) {
             (_, []) => NotLoggedIn(String::new()),
-            (Some(url), known) => {
-                NotLoggedIn(format!(" at {url} (you have sessions at {})", known.join(" and ")))
+            (Some(url), servers) => {
+                NotLoggedIn(format!(" at {url} (you have sessions at {})", servers.join(" and ")))
             }
-            (None, known) => NotLoggedIn(format!(
+            (None, servers) => NotLoggedIn(format!(
                 " by default (use --url to select the session at {})",
-                known.join(" or ")
+                servers.join(" or ")
             )),
         }
     }
@@ -180,7 +180,7 @@ impl Connection {
 
     /// Builds a client for `urls` that reuses another client's session.
     pub(super) fn with_session(&self, urls: &[String], session: Option<Session>) -> anyhow::Result<Client> {
-        let builder = self.builder(urls, self.given_ca_or(|| self.saved().ok()??.ca)?)?;
+        let builder = self.builder(urls, self.explicit_ca_or(|| self.saved().ok()??.ca)?)?;
         Ok(match session {
             Some(session) => builder.session(session).build()?,
             None => builder.build()?,
@@ -188,15 +188,15 @@ impl Connection {
     }
 
     /// Authenticates with the API key, with the login and password, or with the saved session.
-    pub(super) async fn connect(&self) -> anyhow::Result<Connected> {
+    pub(super) async fn connect(&self) -> anyhow::Result<AdminClient> {
         if self.api_key.is_some() {
-            return Ok(Connected { client: self.anonymous()?, saved: None });
+            return Ok(AdminClient { client: self.anonymous()?, saved: None });
         }
         match (&self.user, self.password()?) {
             (Some(user), Some(password)) => {
                 let client = self.anonymous()?;
                 client.login(user, password.expose()).await?;
-                Ok(Connected { client, saved: None })
+                Ok(AdminClient { client, saved: None })
             }
             (None, Some(_)) => Err(UsageError("--password requires --user".to_owned()).into()),
             (user, None) => self.resume(user.as_deref()),
@@ -216,16 +216,16 @@ impl Connection {
         })
     }
 
-    fn resume(&self, user: Option<&str>) -> anyhow::Result<Connected> {
+    fn resume(&self, user: Option<&str>) -> anyhow::Result<AdminClient> {
         let saved = self.saved()?;
-        let builder = self.builder(&self.urls()?, self.given_ca_or(|| saved.as_ref()?.ca.clone())?)?;
+        let builder = self.builder(&self.urls()?, self.explicit_ca_or(|| saved.as_ref()?.ca.clone())?)?;
         let saved = saved.filter(|saved| user.is_none_or(|user| user == saved.session.user));
         let session = saved.ok_or_else(|| self.not_logged_in())?.session;
-        Ok(Connected { client: builder.session(session.clone()).build()?, saved: Some(session) })
+        Ok(AdminClient { client: builder.session(session.clone()).build()?, saved: Some(session) })
     }
 }
 
-impl Connected {
+impl AdminClient {
     /// Saves a renewed session, so that a session in use does not expire.
     pub(super) fn finish(self) -> anyhow::Result<()> {
         match (session_file::path(), self.saved, self.client.session()) {

@@ -3,8 +3,8 @@
 //! One directory holds the keys, certificates, configuration files, data and logs. A restart with the same
 //! directory keeps the data.
 
+mod data_dir;
 mod demo;
-mod directory;
 mod process;
 
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use self::directory::{ADMIN, Directory, Options};
+use self::data_dir::{ADMIN, Directory, Options};
 use self::process::Children;
 use crate::output;
 
@@ -103,11 +103,11 @@ async fn run(mut directory: Directory, with_demo: bool) -> anyhow::Result<()> {
 
 /// Handles a signal during startup. Returns `Ok(false)` if startup had in fact finished, and an error
 /// otherwise.
-async fn handle_early_signal(how: &str, directory: &Directory, with_demo: bool) -> anyhow::Result<bool> {
+async fn handle_early_signal(cause: &str, directory: &Directory, with_demo: bool) -> anyhow::Result<bool> {
     let client = Client::builder().urls(directory.urls()).build()?;
     let nodes = timeout(FINAL_CHECK_TIMEOUT, client.readyz()).await.unwrap_or_default();
     let is_ready = !nodes.is_empty() && nodes.iter().all(|node| node.healthy);
-    anyhow::ensure!(is_ready && !with_demo, "{how} before the cluster was ready");
+    anyhow::ensure!(is_ready && !with_demo, "{cause} before the cluster was ready");
     Ok(false)
 }
 

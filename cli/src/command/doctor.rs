@@ -4,7 +4,7 @@ use clap::Args;
 use tessera_client::{Finding, Severity};
 
 use super::connection::Connection;
-use crate::exit::Failed;
+use crate::exit::CheckFailed;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -24,7 +24,7 @@ impl Doctor {
             }
         }
         connected.finish()?;
-        if report.ok { Ok(()) } else { Err(Failed("serious problems found".to_owned()).into()) }
+        if report.ok { Ok(()) } else { Err(CheckFailed("serious problems found".to_owned()).into()) }
     }
 }
 

@@ -3,7 +3,7 @@
 use clap::Command;
 
 /// Commands that do not connect to a server, including their subcommands.
-const LOCAL: [&str; 10] = [
+const OFFLINE_COMMANDS: [&str; 10] = [
     "server",
     "dev",
     "cert",
@@ -16,10 +16,10 @@ const LOCAL: [&str; 10] = [
     "backup new-key",
 ];
 /// Offline commands that support `--json`.
-const LOCAL_WITH_JSON: [&str; 2] = ["backup verify", "backup restore"];
+const OFFLINE_JSON_COMMANDS: [&str; 2] = ["backup verify", "backup restore"];
 /// The help footer of commands that connect to a server.
-const CONNECTION: &str = "See `tessera --help` for global options such as --url, --user and --json.";
-const JSON: &str = "Use --json for machine-readable output.";
+const CONNECTION_FOOTER: &str = "See `tessera --help` for global options such as --url, --user and --json.";
+const JSON_FOOTER: &str = "Use --json for machine-readable output.";
 
 /// Lists the connection options only in the top-level help. Every command accepts them, but they would crowd
 /// out its own options.
@@ -51,12 +51,12 @@ fn decorate(command: Command, hidden: &[clap::Arg], path: &str) -> Command {
 
 /// Returns the help footer that points to the global options a command supports.
 fn footer(path: &str) -> Option<&'static str> {
-    let is_in =
+    let matches_path =
         |local: &&str| path == *local || path.strip_prefix(*local).is_some_and(|rest| rest.starts_with(' '));
     match path {
-        path if LOCAL_WITH_JSON.contains(&path) => Some(JSON),
-        _ if LOCAL.iter().any(is_in) => None,
-        _ => Some(CONNECTION),
+        path if OFFLINE_JSON_COMMANDS.contains(&path) => Some(JSON_FOOTER),
+        _ if OFFLINE_COMMANDS.iter().any(matches_path) => None,
+        _ => Some(CONNECTION_FOOTER),
     }
 }
 
@@ -81,13 +81,13 @@ mod tests {
         }
         assert!(command.render_help().to_string().contains("--timeout"));
         for (line, expected) in [
-            ("token list", Some(CONNECTION)),
-            ("key rotate", Some(CONNECTION)),
-            ("backup create", Some(CONNECTION)),
+            ("token list", Some(CONNECTION_FOOTER)),
+            ("key rotate", Some(CONNECTION_FOOTER)),
+            ("backup create", Some(CONNECTION_FOOTER)),
             ("key new", None),
             ("cert node", None),
             ("backup new-key", None),
-            ("backup verify", Some(JSON)),
+            ("backup verify", Some(JSON_FOOTER)),
             ("server", None),
         ] {
             let line = format!("tessera {line} --help");

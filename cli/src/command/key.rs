@@ -188,8 +188,9 @@ impl Rotate {
             output::line(&format!("switched to key {} from key {}", switch.to, switch.from));
         }
         let status = wait(&connected.client, format).await?;
-        let held = |id: u64| status.nodes.iter().any(|node| node.keys.contains(&id));
-        let old_keys = status.keys.iter().filter(|key| !key.needed && key.id < switch.to && held(key.id));
+        let is_loaded = |id: u64| status.nodes.iter().any(|node| node.keys.contains(&id));
+        let old_keys =
+            status.keys.iter().filter(|key| !key.needed && key.id < switch.to && is_loaded(key.id));
         let removable: Vec<u64> = old_keys.map(|key| key.id).collect();
         match format {
             Format::Json => {
@@ -229,11 +230,11 @@ async fn status_after_reload(client: &Client, to: Option<u64>) -> Result<KeyStat
 
 /// Waits until all secrets are sealed under the current key, printing progress.
 async fn wait(client: &Client, format: Format) -> anyhow::Result<KeyStatus> {
-    let (mut answered, mut last_printed) = (Instant::now(), None);
+    let (mut last_response, mut last_printed) = (Instant::now(), None);
     loop {
         match client.key_status().await {
             Ok(status) => {
-                answered = Instant::now();
+                last_response = Instant::now();
                 if format == Format::Text && last_printed != Some(status.stale) && status.stale > 0 {
                     output::note(&format!("{} secrets left to re-encrypt", status.stale));
                     last_printed = Some(status.stale);
@@ -242,7 +243,7 @@ async fn wait(client: &Client, format: Format) -> anyhow::Result<KeyStatus> {
                     return Ok(status);
                 }
             }
-            Err(error) if is_transient(&error) && answered.elapsed() < UNREACHABLE_TIMEOUT => {}
+            Err(error) if is_transient(&error) && last_response.elapsed() < UNREACHABLE_TIMEOUT => {}
             Err(error) => {
                 return Err(error).context(
                     "cannot get the key status; the rotation continues in the background, see `tessera \

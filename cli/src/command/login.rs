@@ -44,7 +44,7 @@ impl Login {
             return list(connection.format());
         }
         if let Some(url) = &self.chosen {
-            return choose(url, &connection);
+            return select_session(url, &connection);
         }
         if !prompt::is_interactive() && (connection.user.is_none() || connection.password.is_none()) {
             let text =
@@ -100,7 +100,7 @@ async fn nodes(client: &Client) -> Vec<String> {
 }
 
 /// Makes the session at a server the default for commands without a URL.
-fn choose(url: &str, connection: &Connection) -> anyhow::Result<()> {
+fn select_session(url: &str, connection: &Connection) -> anyhow::Result<()> {
     let path = session_file::path()
         .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;
     if !session_file::choose(&path, &[url.to_owned()])? {
@@ -116,7 +116,7 @@ fn choose(url: &str, connection: &Connection) -> anyhow::Result<()> {
 fn list(format: Format) -> anyhow::Result<()> {
     let sessions = Connection::sessions()?;
     // Without a URL, the latest login's session is used.
-    let last = sessions.at(&[]).map(|saved| saved.urls.clone());
+    let last = sessions.for_urls(&[]).map(|saved| saved.urls.clone());
     let rows = sessions.all().map(|saved| (saved, last.as_ref() == Some(&saved.urls)));
     if format == Format::Json {
         let rows = rows.map(
@@ -135,7 +135,7 @@ impl Logout {
     pub(super) async fn run(&self, connection: Connection) -> anyhow::Result<()> {
         let sessions = Connection::sessions()?;
         // If there is only one session, end it regardless of TESSERA_URL.
-        let saved = sessions.at(&connection.url).or_else(|| sessions.only()).cloned();
+        let saved = sessions.for_urls(&connection.url).or_else(|| sessions.only()).cloned();
         let saved = saved.ok_or_else(|| connection.not_logged_in())?;
         let path = session_file::path()
             .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;

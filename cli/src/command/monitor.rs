@@ -49,8 +49,8 @@ impl Monitor {
         };
         let (realms, status) = (realms.join(","), statuses.join(","));
         let parameters = [("realms", realms.as_str()), ("status", status.as_str())];
-        let given: Vec<(&str, &str)> = parameters.into_iter().filter(|(_, text)| !text.is_empty()).collect();
-        let reply = client.call(Method::Get, &format!("/monitoring/{path}"), &given).await?;
+        let query: Vec<(&str, &str)> = parameters.into_iter().filter(|(_, text)| !text.is_empty()).collect();
+        let reply = client.call(Method::Get, &format!("/monitoring/{path}"), &query).await?;
         let value = reply.pointer("/result/value").cloned().unwrap_or_default();
         match format {
             Format::Json => output::json(&value)?,

@@ -1,6 +1,6 @@
 //! `tessera policy`: manage and test policies.
 
-mod lockout;
+mod lockout_warning;
 
 use std::path::PathBuf;
 
@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, PoliciesPreview, Policy as PolicyEntry, PolicyFilter, PolicyQuestion};
 use tessera_core::policy::Scope;
-use tessera_core::text_file::decode_text;
+use tessera_core::text_encoding::decode_text;
 
 use super::realm;
 use super::suggested_values::SuggestedValues;
@@ -227,7 +227,7 @@ impl Set {
             time: self.time,
             active: !self.inactive,
         };
-        let warning = lockout::warning(client, &policy).await;
+        let warning = lockout_warning::warning(client, &policy).await;
         client.set_policy(&policy, self.enforce).await?;
         // Print only the name, since the action may contain a secret.
         let name = &policy.name;
@@ -300,14 +300,14 @@ impl Import {
         let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
         if self.dry_run {
             let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;
-            let named = |description: &str, names: &[String]| {
+            let format_group = |description: &str, names: &[String]| {
                 format!("{} {description}: {}", names.len(), names.join(", "))
             };
             let groups = [("created", &created), ("changed", &changed), ("unchanged", &unchanged)];
             let lines = groups
                 .iter()
                 .filter(|(_, names)| !names.is_empty())
-                .map(|(description, names)| named(description, names));
+                .map(|(description, names)| format_group(description, names));
             let value = json!({ "created": created, "changed": changed, "unchanged": unchanged });
             return output::results(format, lines, &value);
         }
@@ -328,16 +328,16 @@ impl Check {
     }
 
     async fn explain(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let explained = client.explain_policy(&self.question()).await?;
+        let explanations = client.explain_policy(&self.question()).await?;
         if format == Format::Json {
-            let rows = explained.iter().map(|found| {
-                json!({ "policy": value(&found.policy), "counts": found.counts, "reason": found.reason })
+            let rows = explanations.iter().map(|entry| {
+                json!({ "policy": value(&entry.policy), "counts": entry.counts, "reason": entry.reason })
             });
             return output::json(&rows.collect::<Vec<_>>());
         }
-        let rows = explained
+        let rows = explanations
             .iter()
-            .map(|found| vec![found.policy.name.clone(), found.policy.action.clone(), found.reason.clone()]);
+            .map(|entry| vec![entry.policy.name.clone(), entry.policy.action.clone(), entry.reason.clone()]);
         output::table(&["NAME", "ACTION", "VERDICT"], rows);
         Ok(())
     }

@@ -24,13 +24,13 @@ pub(super) fn is_interactive() -> bool {
 /// # Errors
 /// If the value is missing and there is no terminal.
 pub(super) fn value_or_prompt(
-    given: Option<String>,
+    value: Option<String>,
     flag: &str,
     question: &str,
     suggestion: &str,
 ) -> anyhow::Result<String> {
-    match given {
-        Some(given) => Ok(given),
+    match value {
+        Some(value) => Ok(value),
         None if is_interactive() => ask(question, suggestion),
         None => Err(UsageError(format!("{flag} is missing: {}", question.to_lowercase())).into()),
     }
@@ -55,14 +55,14 @@ pub(super) const NONE: &str = "-";
 /// Reads a secret field from `--secret-file` or a hidden prompt. `suffix` follows the label in the prompt.
 pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> anyhow::Result<Secret> {
     match file {
-        Some(path) => secret_from(path),
+        Some(path) => read_secret(path),
         None if is_interactive() => ask_secret(&format!("{}{suffix}", field.label)),
         None => Err(UsageError("--secret-file is missing: the account needs a password".to_owned()).into()),
     }
 }
 
 /// Reads a secret from a file, or from standard input if `path` is `-`.
-pub(super) fn secret_from(path: &str) -> anyhow::Result<Secret> {
+pub(super) fn read_secret(path: &str) -> anyhow::Result<Secret> {
     if path == "-" {
         return secret_from_stdin("Account password");
     }
@@ -163,16 +163,17 @@ pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
 pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
     let original_mode = tcgetattr(stdin()).context("cannot disable terminal echo")?;
     let code = |index| original_mode.special_codes[index];
-    let ends = [code(SpecialCodeIndex::VINTR), code(SpecialCodeIndex::VQUIT)];
+    let interrupt_chars = [code(SpecialCodeIndex::VINTR), code(SpecialCodeIndex::VQUIT)];
     let mut hidden = original_mode.clone();
     // A signal would kill the process before it can restore echo, so Ctrl-C is delivered as a line terminator
     // instead.
     hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
-    [hidden.special_codes[SpecialCodeIndex::VEOL], hidden.special_codes[SpecialCodeIndex::VEOL2]] = ends;
+    [hidden.special_codes[SpecialCodeIndex::VEOL], hidden.special_codes[SpecialCodeIndex::VEOL2]] =
+        interrupt_chars;
     tcsetattr(stdin(), OptionalActions::Flush, &hidden).context("cannot disable terminal echo")?;
     // Prompt only once echo is off: a fast answer would otherwise be displayed and then flushed.
     output::question(&format!("{question}: "));
-    let answer = hidden_line(ends, code(SpecialCodeIndex::VSUSP));
+    let answer = read_hidden_line(interrupt_chars, code(SpecialCodeIndex::VSUSP));
     let restored = tcsetattr(stdin(), OptionalActions::Now, &original_mode);
     output::note("");
     restored.context("cannot restore terminal echo; run `stty echo`")?;
@@ -180,7 +181,7 @@ pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
 }
 
 /// Reads a line without its terminator, dropping any suspend characters.
-fn hidden_line(interrupts: [u8; 2], suspend_char: u8) -> anyhow::Result<Secret> {
+fn read_hidden_line(interrupts: [u8; 2], suspend_char: u8) -> anyhow::Result<Secret> {
     let mut input = stdin().lock();
     let mut line = Zeroizing::new(Vec::new());
     // A value of 0 means that the control character is disabled.

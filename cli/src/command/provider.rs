@@ -42,8 +42,8 @@ pub(crate) enum ProviderKind {
 }
 
 impl From<ProviderKind> for ProviderType {
-    fn from(sends: ProviderKind) -> Self {
-        match sends {
+    fn from(kind: ProviderKind) -> Self {
+        match kind {
             ProviderKind::Sms => Self::Sms,
             ProviderKind::Email => Self::Email,
             ProviderKind::Voice => Self::Voice,
@@ -88,24 +88,24 @@ pub(crate) struct Test {
 impl Provider {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List(List { sends }) => list(client, format, sends.map(Into::into)).await,
+            Self::List(List { sends: kind }) => list(client, format, kind.map(Into::into)).await,
             Self::Show(name) => show(format, &name.find(client).await?),
             Self::Add(add) => add.run(client, format).await,
             Self::SetDefault(name) => {
-                let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
-                into_error(client.set_default_provider(sends, &name).await?)?;
-                let text = format!("{name} is the default {} provider", sends.name());
-                output::result(format, &text, &json!({ "name": name, "type": sends.name(), "default": true }))
+                let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
+                into_error(client.set_default_provider(kind, &name).await?)?;
+                let text = format!("{name} is the default {} provider", kind.name());
+                output::result(format, &text, &json!({ "name": name, "type": kind.name(), "default": true }))
             }
             Self::Remove(Remove { name, confirmation }) => {
-                let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
+                let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
                 confirmation.confirm(&format!("Remove provider {name} and its stored password?"))?;
-                into_error(client.delete_provider(sends, &name).await?)?;
+                into_error(client.delete_provider(kind, &name).await?)?;
                 output::result(format, &format!("provider {name} removed"), &json!({ "removed": true }))
             }
             Self::Test(Test { name, to }) => {
-                let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
-                test(client, format, (sends, &name), to.as_deref()).await
+                let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
+                test(client, format, (kind, &name), to.as_deref()).await
             }
         }
     }
@@ -123,10 +123,10 @@ fn into_error(outcome: Result<(), String>) -> anyhow::Result<()> {
 async fn test(
     client: &Client,
     format: Format,
-    (sends, name): (ProviderType, &str),
+    (kind, name): (ProviderType, &str),
     to: Option<&str>,
 ) -> anyhow::Result<()> {
-    if let Err(problem) = client.test_provider(sends, name, to).await? {
+    if let Err(problem) = client.test_provider(kind, name, to).await? {
         anyhow::bail!("test of provider {name} failed: {problem}");
     }
     let text = match to {
@@ -137,22 +137,22 @@ async fn test(
 }
 
 /// Lists the providers of one type, or of all types.
-async fn all(
+async fn fetch_all(
     client: &Client,
-    sends: Option<ProviderType>,
+    kind: Option<ProviderType>,
 ) -> anyhow::Result<Vec<(ProviderType, ProviderEntry)>> {
-    let types = sends.map_or(ProviderType::ALL.to_vec(), |one| vec![one]);
+    let types = kind.map_or(ProviderType::ALL.to_vec(), |one| vec![one]);
     let mut found = Vec::new();
-    for sends in types {
-        let providers = client.list_providers(sends).await?;
-        found.extend(providers.into_iter().map(|provider| (sends, provider)));
+    for kind in types {
+        let providers = client.list_providers(kind).await?;
+        found.extend(providers.into_iter().map(|provider| (kind, provider)));
     }
     Ok(found)
 }
 
 impl Name {
     async fn find(&self, client: &Client) -> anyhow::Result<(ProviderType, ProviderEntry)> {
-        let mut found = all(client, self.sends.map(Into::into)).await?;
+        let mut found = fetch_all(client, self.sends.map(Into::into)).await?;
         found.retain(|(_, provider)| provider.name == self.name);
         match (found.pop(), found.is_empty()) {
             (Some(only), true) => Ok(only),
@@ -165,11 +165,11 @@ impl Name {
     }
 }
 
-fn as_json((sends, provider): &(ProviderType, ProviderEntry)) -> Value {
+fn as_json((kind, provider): &(ProviderType, ProviderEntry)) -> Value {
     let config: Value = serde_json::from_str(&provider.config).unwrap_or_default();
     json!({
         "name": provider.name,
-        "type": sends.name(),
+        "type": kind.name(),
         "class": provider.class,
         "timeout": provider.timeout,
         "default": provider.is_default,
@@ -178,14 +178,14 @@ fn as_json((sends, provider): &(ProviderType, ProviderEntry)) -> Value {
     })
 }
 
-async fn list(client: &Client, format: Format, sends: Option<ProviderType>) -> anyhow::Result<()> {
-    let found = all(client, sends).await?;
+async fn list(client: &Client, format: Format, kind: Option<ProviderType>) -> anyhow::Result<()> {
+    let found = fetch_all(client, kind).await?;
     match format {
         Format::Json => output::json(&found.iter().map(as_json).collect::<Vec<_>>()),
         Format::Text => {
-            let rows = found.into_iter().map(|(sends, provider)| {
+            let rows = found.into_iter().map(|(kind, provider)| {
                 let default = if provider.is_default { "yes" } else { "" };
-                vec![provider.name, sends.name().to_owned(), provider.class, default.to_owned()]
+                vec![provider.name, kind.name().to_owned(), provider.class, default.to_owned()]
             });
             output::table(&["NAME", "TYPE", "CLASS", "DEFAULT"], rows);
             Ok(())
@@ -194,13 +194,13 @@ async fn list(client: &Client, format: Format, sends: Option<ProviderType>) -> a
 }
 
 fn show(format: Format, found: &(ProviderType, ProviderEntry)) -> anyhow::Result<()> {
-    let (sends, provider) = found;
+    let (kind, provider) = found;
     match format {
         Format::Json => output::json(&as_json(found)),
         Format::Text => {
             let row = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
             let head = [
-                row("type", sends.name()),
+                row("type", kind.name()),
                 row("class", &provider.class),
                 row("timeout", &provider.timeout),
                 row("default", if provider.is_default { "yes" } else { "no" }),

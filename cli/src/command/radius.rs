@@ -90,7 +90,7 @@ impl ClientOptions {
         let Self { name, address, realm, secret_file, certificate, allow_unsigned } = self;
         let secret = match secret_file.as_deref() {
             Some("-") => Some(prompt::secret_from_stdin("Shared secret")?),
-            file => file.map(prompt::secret_from).transpose()?,
+            file => file.map(prompt::read_secret).transpose()?,
         };
         anyhow::ensure!(secret.as_ref().is_none_or(|secret| !secret.is_empty()), "the secret is empty");
         let addresses = (!address.is_empty()).then(|| address.join(","));
@@ -104,11 +104,11 @@ impl ClientOptions {
         };
         let generated = client.set_radius_client(&name, &change).await?;
         let generated = generated.as_ref().map(Secret::expose);
-        let done = format!("RADIUS client {name} {}", if is_new { "added" } else { "changed" });
+        let message = format!("RADIUS client {name} {}", if is_new { "added" } else { "changed" });
         if generated.is_some() && format == Format::Text {
-            output::note(&format!("{done}; its secret is shown only once:"));
+            output::note(&format!("{message}; its secret is shown only once:"));
         }
-        output::result(format, generated.unwrap_or(&done), &json!({ "name": name, "secret": generated }))
+        output::result(format, generated.unwrap_or(&message), &json!({ "name": name, "secret": generated }))
     }
 }
 
@@ -150,7 +150,7 @@ async fn test(
     mut state: Option<String>,
 ) -> anyhow::Result<()> {
     let all = client.radius_clients().await?;
-    anyhow::ensure!(all.clients.iter().any(|known| known.name == name), "there is no RADIUS client {name}");
+    anyhow::ensure!(all.clients.iter().any(|entry| entry.name == name), "there is no RADIUS client {name}");
     print_warnings(&all);
     loop {
         let pass = prompt::secret_from_stdin(if state.is_some() { "Answer" } else { "PIN and OTP" })?;

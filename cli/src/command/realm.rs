@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use tessera_client::{Client, ClientError, ShowRequest, TokenRow, passwd_resolver_spec};
 
 use super::prompt::Confirmation;
-use super::resolver::names_of;
+use super::resolver::format_resolvers;
 use super::{not_found, token_search};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
@@ -92,7 +92,7 @@ fn has_name(realm: &str, name: &str) -> bool {
 
 /// Builds the prompt for deleting a realm, including the number of its tokens visible to the administrator.
 async fn deletion_prompt(client: &Client, name: &str) -> anyhow::Result<String> {
-    let tokens = match tokens_in(client, name).await {
+    let tokens = match count_tokens(client, name).await {
         // Reveals nothing about tokens that the administrator may not see.
         Ok(TokenCount { number: 0, .. }) | Err(ClientError::Api { .. }) => String::new(),
         Ok(TokenCount { number, all: false }) => {
@@ -113,17 +113,17 @@ struct TokenCount {
 
 /// Counts a realm's visible tokens. Each token is checked, because the server ignores the realm filter if the
 /// administrator may not see that realm.
-async fn tokens_in(client: &Client, name: &str) -> Result<TokenCount, ClientError> {
+async fn count_tokens(client: &Client, name: &str) -> Result<TokenCount, ClientError> {
     const SAMPLE: u64 = 100;
-    let is_inside = |token: &TokenRow| token.realms.iter().any(|realm| has_name(realm, name));
+    let is_in_realm = |token: &TokenRow| token.realms.iter().any(|realm| has_name(realm, name));
     let request = ShowRequest { realm: Some(name.to_owned()), ..ShowRequest::default() };
     let sample = ShowRequest { page: Some(1), page_size: Some(SAMPLE), ..request.clone() };
     let sample = client.show_tokens(&sample).await?;
-    if sample.rows.iter().all(is_inside) {
+    if sample.rows.iter().all(is_in_realm) {
         return Ok(TokenCount { number: sample.tokens, all: true });
     }
     let mut number = 0;
-    token_search::each(client, &request, |token| number += i64::from(is_inside(&token))).await?;
+    token_search::for_each(client, &request, |token| number += i64::from(is_in_realm(&token))).await?;
     Ok(TokenCount { number, all: false })
 }
 
@@ -147,7 +147,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
                     realm.name.clone(),
                     mark(realm.is_default),
                     mark(realm.is_admin),
-                    names_of(&realm.resolvers),
+                    format_resolvers(&realm.resolvers),
                 ]
             });
             output::table(&["NAME", "DEFAULT", "ADMIN", "RESOLVERS"], rows);
@@ -158,7 +158,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
 
 impl Set {
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let specs = specifications(client, &self.resolver).await?;
+        let specs = resolver_specs(client, &self.resolver).await?;
         let specs: Vec<&str> = specs.iter().map(String::as_str).collect();
         client.set_realm(&self.name, &specs).await?;
         let value = json!({ "name": self.name, "resolvers": specs });
@@ -168,22 +168,22 @@ impl Set {
 
 /// Expands resolver names into the full specifications that `setRealm` expects. A value with a dot is already
 /// one.
-async fn specifications(client: &Client, given: &[String]) -> anyhow::Result<Vec<String>> {
-    if given.iter().all(|resolver| resolver.contains('.')) {
-        return Ok(given.to_vec());
+async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec<String>> {
+    if names.iter().all(|resolver| resolver.contains('.')) {
+        return Ok(names.to_vec());
     }
-    let known = client.list_resolvers().await?;
-    let full = |name: &String| {
+    let resolvers = client.list_resolvers().await?;
+    let expand = |name: &String| {
         if name.contains('.') {
             return Ok(name.clone());
         }
-        match known.iter().find(|resolver| resolver.name == *name) {
+        match resolvers.iter().find(|resolver| resolver.name == *name) {
             Some(resolver) if resolver.spec.is_empty() => Ok(passwd_resolver_spec(name)),
             Some(resolver) => Ok(resolver.spec.clone()),
             None => Err(anyhow::Error::from(UsageError(format!("there is no resolver {name}")))),
         }
     };
-    given.iter().map(full).collect()
+    names.iter().map(expand).collect()
 }
 
 impl DefaultRealm {

@@ -103,13 +103,13 @@ impl Report {
         if let Self::Delete(delete) = &self {
             delete.confirmation.confirm("Delete these reports?")?;
         }
-        let (method, path, filters, mut given) = self.call();
+        let (method, path, filters, mut params) = self.call();
         let list = |list: Vec<String>| Some(list.join(",")).filter(|text| !text.is_empty());
-        given.extend([("realms", list(filters.realms)), ("status", list(filters.statuses))]);
-        let given: Vec<(&str, &str)> =
-            given.iter().filter_map(|(name, text)| Some((*name, text.as_deref()?))).collect();
+        params.extend([("realms", list(filters.realms)), ("status", list(filters.statuses))]);
+        let params: Vec<(&str, &str)> =
+            params.iter().filter_map(|(name, text)| Some((*name, text.as_deref()?))).collect();
         let connected = connection.connect().await?;
-        let reply = connected.client.call(method, &format!("/reporting/{path}"), &given).await?;
+        let reply = connected.client.call(method, &format!("/reporting/{path}"), &params).await?;
         let value = reply.pointer("/result/value").cloned().unwrap_or_default();
         match connection.format() {
             Format::Json => output::json(&json!(value))?,

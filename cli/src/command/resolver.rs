@@ -34,14 +34,14 @@ pub(crate) enum Resolver {
 }
 
 /// Extracts the name from a specification such as `useridresolver.SQLIdResolver.IdResolver.staff`.
-pub(super) fn name_of(specification: &str) -> &str {
+pub(super) fn resolver_name(specification: &str) -> &str {
     specification.rsplit('.').next().unwrap_or(specification)
 }
 
 /// Formats resolvers as names on a terminal, and as full specifications for scripts.
-pub(super) fn names_of(specifications: &[String]) -> String {
+pub(super) fn format_resolvers(specifications: &[String]) -> String {
     let display = |specification: &String| match output::terminal_width() {
-        Some(_) => name_of(specification).to_owned(),
+        Some(_) => resolver_name(specification).to_owned(),
         None => specification.clone(),
     };
     specifications.iter().map(display).collect::<Vec<_>>().join(", ")
@@ -54,10 +54,10 @@ pub(super) fn names_of(specifications: &[String]) -> String {
 /// If the resolver does not exist and text output goes to a terminal.
 pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     // The server accepts a specification in brackets after the name.
-    let plain = name.split('(').next().unwrap_or_default().trim();
+    let bare_name = name.split('(').next().unwrap_or_default().trim();
     let Ok(resolvers) = client.list_resolvers().await else { return Ok(()) };
-    let is_known = resolvers.iter().any(|resolver| resolver.name.eq_ignore_ascii_case(plain));
-    if is_known { Ok(()) } else { not_found::report(format, &format!("there is no resolver {plain}")) }
+    let is_known = resolvers.iter().any(|resolver| resolver.name.eq_ignore_ascii_case(bare_name));
+    if is_known { Ok(()) } else { not_found::report(format, &format!("there is no resolver {bare_name}")) }
 }
 
 #[derive(Args, Debug)]

@@ -33,7 +33,7 @@ const SHUTDOWN_MARGIN: Duration = Duration::from_secs(5);
 const SHUTDOWN_GRACE_MIN: Duration = Duration::from_secs(10);
 /// The request timeout as a multiple of the commit timeout, so that the node reports a slow cluster before
 /// the request times out.
-const REQUEST_COMMITS: u32 = 4;
+const REQUEST_TIMEOUT_FACTOR: u32 = 4;
 /// The listen backlog of the TCP sockets.
 const BACKLOG: u32 = 1024;
 /// How often to look for a renewed HTTPS certificate.
@@ -72,7 +72,7 @@ impl Server {
         }
         telemetry::start(&config.log)?;
         restrict_umask();
-        raise_open_files()?;
+        raise_open_file_limit()?;
         let mut builder = Builder::new_multi_thread();
         if config.http.threads > 0 {
             builder.worker_threads(config.http.threads);
@@ -93,7 +93,7 @@ pub(super) fn restrict_umask() {
 
 /// Raises the soft limit on open files to the hard limit. Each connection needs a descriptor, and pods and
 /// shells usually default to 1024.
-fn raise_open_files() -> anyhow::Result<()> {
+fn raise_open_file_limit() -> anyhow::Result<()> {
     let limit = getrlimit(Resource::Nofile);
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }) {
         tracing::warn!(%error, "failed to raise the open file limit");
@@ -128,7 +128,7 @@ async fn check_ready(config: NodeConfig) -> anyhow::Result<()> {
     let mut problem = String::new();
     // The HTTPS certificate may be issued by the cluster CA or by a public CA.
     for ca in [Some(config.cluster.tls.ca), None] {
-        let client = Connection::to(&config.http.url, ca).anonymous()?;
+        let client = Connection::for_url(&config.http.url, ca).anonymous()?;
         for health in client.readyz().await {
             if health.healthy {
                 output::line(&health.message);
@@ -204,7 +204,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     tracing::info!(node.id = node.config().node.id, http.listen = %listener.local_addr()?, "node started");
     let (router, mut radius) = tessera_api::services(Api { node: node.clone(), settings })?;
     radius_ports.attach_to(&mut radius, node.config(), https.as_ref())?;
-    let (phase, serving) = watch::channel(ServerState::Normal);
+    let (phase, phase_rx) = watch::channel(ServerState::Normal);
     if let Some(https) = https.clone() {
         let node = node.clone();
         tokio::spawn(supervise("certificate for HTTPS", move || {
@@ -212,9 +212,9 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         }));
     }
     let mut listeners = JoinSet::new();
-    listeners.spawn(radius.serve(shutdown_grace, serving.clone()));
+    listeners.spawn(radius.serve(shutdown_grace, phase_rx.clone()));
     listeners.spawn(async move {
-        tessera_api::serve_with_proxies(&proxies, shutdown_grace, listener, https, router, serving).await;
+        tessera_api::serve_with_proxies(&proxies, shutdown_grace, listener, https, router, phase_rx).await;
     });
     let leaving = async {
         node.wait_until_leaving().await;
@@ -236,12 +236,12 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         signals.sleep_unless_signalled(drain).await;
     }
     phase.send_replace(ServerState::Stopped);
-    let mut served = Ok(());
-    while let Some(ended) = listeners.join_next().await {
-        served = served.and(ended);
+    let mut listener_result = Ok(());
+    while let Some(result) = listeners.join_next().await {
+        listener_result = listener_result.and(result);
     }
     node.shutdown().await;
-    served.context(LISTENER_FAILED)?;
+    listener_result.context(LISTENER_FAILED)?;
     match reason {
         StopReason::Terminated | StopReason::Immediate(_) => {
             tracing::info!("node stopped");
@@ -258,9 +258,9 @@ fn https(config: &NodeConfig) -> anyhow::Result<Option<Tls>> {
         tracing::warn!(certificate.days = material.days_left, "the HTTPS certificate expires soon");
     }
     // Internal clients trust the cluster CA and connect by the names in the node certificate.
-    let own = tls::load_server(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
-    let hosts = own.hosts.iter().filter(|host| !material.covers(host)).cloned().collect();
-    Ok(Some(Tls::new(pem(&material), Some((hosts, pem(&own))))?))
+    let node_cert = tls::load_server(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
+    let hosts = node_cert.hosts.iter().filter(|host| !material.covers(host)).cloned().collect();
+    Ok(Some(Tls::new(pem(&material), Some((hosts, pem(&node_cert))))?))
 }
 
 fn pem(material: &ServerTls) -> Pem<'_> {
@@ -270,18 +270,18 @@ fn pem(material: &ServerTls) -> Pem<'_> {
 /// Loads renewed certificates when cert-manager or an ACME client replaces the files.
 async fn reload_certificates(https: Tls, node: Node) {
     let Some(files) = &node.config().http.tls else { return };
-    let mut used = None;
+    let mut current_pem = None;
     loop {
         // The two files do not match while only one has been replaced; the next check picks up both.
         if let Ok(material) = tls::load_server(&files.certificate, &files.private_key)
-            && used.as_ref() != Some(&material.certificate_pem)
+            && current_pem.as_ref() != Some(&material.certificate_pem)
         {
             let renewed = https.renew(pem(&material));
             if renewed.is_ok() {
                 node.certificates().set_https(material.expires_at);
             }
             match renewed {
-                Ok(()) if used.is_some() => {
+                Ok(()) if current_pem.is_some() => {
                     tracing::info!(
                         certificate.days = material.days_left,
                         "reloaded the renewed HTTPS certificate"
@@ -290,7 +290,7 @@ async fn reload_certificates(https: Tls, node: Node) {
                 Ok(()) => {}
                 Err(error) => tracing::warn!(%error, "failed to load the renewed HTTPS certificate"),
             }
-            used = Some(material.certificate_pem);
+            current_pem = Some(material.certificate_pem);
         }
         tokio::time::sleep(RENEWAL_INTERVAL).await;
     }
@@ -327,7 +327,7 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
         serves_getsession: config.http.compatibility.iter().any(|name| name == "getsession"),
         serves_privacyidea: config.http.compatibility.iter().any(|name| name == "privacyidea"),
         selfservice_dir: config.http.selfservice_dir.clone(),
-        request_timeout: config.cluster.commit_timeout.saturating_mul(REQUEST_COMMITS),
+        request_timeout: config.cluster.commit_timeout.saturating_mul(REQUEST_TIMEOUT_FACTOR),
         ..ApiSettings::default()
     })
 }
@@ -395,16 +395,16 @@ impl Signals {
 
 /// Waits for the end of standard input, in a separate thread because a runtime cannot stop a blocking read.
 async fn end_of_input() {
-    let (ended, end) = oneshot::channel();
+    let (eof_tx, eof_rx) = oneshot::channel();
     let reader = std::thread::Builder::new().name("tessera-stdin".to_owned()).spawn(move || {
         let mut buffer = [0; 64];
         while matches!(io::stdin().read(&mut buffer), Ok(1..)) {}
         // The receiver is gone if the node is already stopping for another reason.
-        let _ = ended.send(());
+        let _ = eof_tx.send(());
     });
     match reader {
         Ok(_) => {
-            let _ = end.await;
+            let _ = eof_rx.await;
         }
         Err(error) => {
             tracing::warn!(%error, "cannot watch standard input");
@@ -418,7 +418,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proxy_on_this_machine_is_trusted_at_both_its_addresses() {
+    fn a_loopback_proxy_is_trusted_over_ipv4_and_ipv6() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("node.toml");
         let text = "[node]\nid = 1\ndata_dir = \"data\"\n[cluster]\nid = \"7c9e6679-7425-40de-944b-e07fc1f90ae7\"\n\
@@ -434,7 +434,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_node_that_starts_refuses_clients_and_keeps_its_port() {
+    async fn a_starting_node_reserves_its_port_but_refuses_connections() {
         let port = bind_port("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = port.local_addr().unwrap();
         let connect = || std::net::TcpStream::connect(address).map(drop).map_err(|error| error.kind());

@@ -11,7 +11,7 @@ use tessera_client::Session;
 use tessera_node::file::{self, FileError};
 
 /// A separate lock file, because the session file gets replaced and cannot be locked itself.
-const LOCK: &str = "session.lock";
+const LOCK_FILE: &str = "session.lock";
 /// Owner only: another user who can open the lock file could hold the lock and block every command.
 const LOCK_MODE: u32 = 0o600;
 /// Size limit for the session file. It may embed a system CA bundle of a few hundred kilobytes.
@@ -34,20 +34,20 @@ pub(super) struct SavedSession {
 
 impl SavedSession {
     /// Whether the login used one of these servers.
-    fn was_login_at(&self, urls: &[String]) -> bool {
+    fn matches_login_url(&self, urls: &[String]) -> bool {
         overlap(&self.urls, urls)
     }
 
     /// Whether the session is valid on one of these servers.
     fn is_valid_at(&self, urls: &[String]) -> bool {
-        self.was_login_at(urls) || overlap(&self.nodes, urls)
+        self.matches_login_url(urls) || overlap(&self.nodes, urls)
     }
 }
 
-fn overlap(some: &[String], others: &[String]) -> bool {
-    let plain = |url: &String| url.trim().trim_end_matches('/').to_ascii_lowercase();
-    let some: Vec<String> = some.iter().map(plain).collect();
-    others.iter().any(|url| some.contains(&plain(url)))
+fn overlap(urls: &[String], others: &[String]) -> bool {
+    let normalize = |url: &String| url.trim().trim_end_matches('/').to_ascii_lowercase();
+    let urls: Vec<String> = urls.iter().map(normalize).collect();
+    others.iter().any(|url| urls.contains(&normalize(url)))
 }
 
 /// The contents of the session file. The default session is at the top level, where version 0.1.0 stores its
@@ -64,7 +64,7 @@ pub(super) struct Sessions {
 
 impl Sessions {
     /// Returns the session that is valid on one of `urls`, or the default session if `urls` is empty.
-    pub(super) fn at(&self, urls: &[String]) -> Option<&SavedSession> {
+    pub(super) fn for_urls(&self, urls: &[String]) -> Option<&SavedSession> {
         self.by_login_url(urls).or_else(|| self.all().find(|saved| saved.is_valid_at(urls)))
     }
 
@@ -72,7 +72,7 @@ impl Sessions {
     pub(super) fn by_login_url(&self, urls: &[String]) -> Option<&SavedSession> {
         match urls {
             [] => self.current.as_ref(),
-            urls => self.all().find(|saved| saved.was_login_at(urls)),
+            urls => self.all().find(|saved| saved.matches_login_url(urls)),
         }
     }
 
@@ -108,7 +108,7 @@ impl Sessions {
 
     /// Makes a session at one of these servers the default.
     fn choose(&mut self, urls: &[String]) -> bool {
-        let Some(selected) = self.at(urls).map(|saved| saved.urls.clone()) else { return false };
+        let Some(selected) = self.for_urls(urls).map(|saved| saved.urls.clone()) else { return false };
         let all: Vec<SavedSession> = self.current.take().into_iter().chain(self.others.drain(..)).collect();
         let (mut chosen, others): (Vec<SavedSession>, Vec<SavedSession>) =
             all.into_iter().partition(|saved| saved.urls == selected);
@@ -128,13 +128,13 @@ impl Sessions {
 
 /// Returns `$XDG_STATE_HOME/tessera/session.json`. The state directory defaults to `~/.local/state`.
 pub(super) fn path() -> Option<PathBuf> {
-    path_in(
+    resolve_path(
         std::env::var_os("XDG_STATE_HOME").map(PathBuf::from),
         std::env::var_os("HOME").map(PathBuf::from),
     )
 }
 
-fn path_in(state: Option<PathBuf>, home: Option<PathBuf>) -> Option<PathBuf> {
+fn resolve_path(state: Option<PathBuf>, home: Option<PathBuf>) -> Option<PathBuf> {
     // The XDG specification says that relative paths are invalid and ignored.
     let state = state.filter(|path| path.is_absolute());
     let directory = state.or_else(|| home.map(|home| home.join(".local/state")))?;
@@ -201,19 +201,19 @@ fn store(path: &Path, sessions: &Sessions) -> anyhow::Result<()> {
 fn lock(path: &Path) -> anyhow::Result<Option<File>> {
     let directory = path.parent().context("the session file has no parent directory")?;
     std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;
-    let locked = || -> io::Result<File> {
+    let acquire = || -> io::Result<File> {
         let lock = OpenOptions::new()
             .write(true)
             .create(true)
             .truncate(false)
             .mode(LOCK_MODE)
-            .open(directory.join(LOCK))?;
+            .open(directory.join(LOCK_FILE))?;
         // A lock file that was copied with its directory may have a different mode.
         lock.set_permissions(Permissions::from_mode(LOCK_MODE))?;
         lock.lock()?;
         Ok(lock)
     };
-    Ok(locked().ok())
+    Ok(acquire().ok())
 }
 
 fn remove(path: &Path) -> Result<(), FileError> {
@@ -246,17 +246,17 @@ mod tests {
     /// Returns the access token of the session for the listed URLs.
     fn token(path: &Path, list: &str) -> Option<String> {
         let sessions = load(path).unwrap();
-        let session = serde_json::to_value(&sessions.at(&urls(list))?.session).unwrap();
+        let session = serde_json::to_value(&sessions.for_urls(&urls(list))?.session).unwrap();
         Some(session["access_token"].as_str().unwrap().to_owned())
     }
 
     #[test]
     fn the_path_follows_the_xdg_specification() {
         let path = |text: &str| Some(PathBuf::from(text));
-        assert_eq!(path_in(path("/s"), path("/h")), path("/s/tessera/session.json"));
-        assert_eq!(path_in(None, path("/h")), path("/h/.local/state/tessera/session.json"));
-        assert_eq!(path_in(path("relative"), path("/h")), path("/h/.local/state/tessera/session.json"));
-        assert_eq!(path_in(None, None), None);
+        assert_eq!(resolve_path(path("/s"), path("/h")), path("/s/tessera/session.json"));
+        assert_eq!(resolve_path(None, path("/h")), path("/h/.local/state/tessera/session.json"));
+        assert_eq!(resolve_path(path("relative"), path("/h")), path("/h/.local/state/tessera/session.json"));
+        assert_eq!(resolve_path(None, None), None);
     }
 
     #[test]
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn each_cluster_has_its_session() {
+    fn sessions_are_saved_per_cluster() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
         add(&path, saved("https://live1 https://live2", "live")).unwrap();
@@ -290,13 +290,13 @@ mod tests {
             assert_eq!(token(&path, at).as_deref(), expected, "{at}");
         }
         // The node URLs that a cluster reports are untrusted.
-        let claims =
+        let malicious =
             SavedSession { nodes: urls("https://live1 https://new"), ..saved("https://evil", "evil") };
-        let claimed = Sessions { current: Some(claims), others: vec![saved("https://live1", "live")] };
-        assert_eq!(claimed.at(&urls("https://live1")).unwrap().urls, urls("https://live1"));
+        let sessions = Sessions { current: Some(malicious), others: vec![saved("https://live1", "live")] };
+        assert_eq!(sessions.for_urls(&urls("https://live1")).unwrap().urls, urls("https://live1"));
         assert!(
-            claimed.at(&urls("https://new")).is_some()
-                && claimed.by_login_url(&urls("https://new")).is_none()
+            sessions.for_urls(&urls("https://new")).is_some()
+                && sessions.by_login_url(&urls("https://new")).is_none()
         );
         assert!(
             choose(&path, &urls("https://live2")).unwrap() && !choose(&path, &urls("https://no")).unwrap()
@@ -349,7 +349,7 @@ mod tests {
     fn other_users_cannot_hold_the_lock() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
-        let lock = directory.path().join(LOCK);
+        let lock = directory.path().join(LOCK_FILE);
         std::fs::write(&lock, "").unwrap();
         std::fs::set_permissions(&lock, Permissions::from_mode(0o644)).unwrap();
         add(&path, saved("http://a", "t")).unwrap();

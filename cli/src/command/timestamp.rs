@@ -37,7 +37,7 @@ impl Timestamp {
         const DAY: u64 = 86_400;
         let day = |seconds| {
             let at = DateTime::of(UnixMillis::from_seconds(seconds));
-            Self::of(DateTime { hour: 0, minute: 0, second: 0, ..at }, "%F", "")
+            Self::new(DateTime { hour: 0, minute: 0, second: 0, ..at }, "%F", "")
         };
         let text = text.trim();
         let text =
@@ -48,7 +48,7 @@ impl Timestamp {
             _ => {}
         }
         let (start, time) = date(text)?;
-        let Some(time) = time else { return Self::of(start, "%F", "") };
+        let Some(time) = time else { return Self::new(start, "%F", "") };
         let (time, fraction) = time.split_once('.').map_or((time, None), |(time, rest)| (time, Some(rest)));
         let mut parts = time.split(':').map(number);
         let (hour, minute) = (parts.next()??, parts.next()??);
@@ -57,15 +57,15 @@ impl Timestamp {
         let at = DateTime { hour, minute, second: second.unwrap_or(Some(0))?, ..start };
         match fraction {
             _ if parts.next().is_some() => None,
-            None => Self::of(at, pattern, ""),
+            None => Self::new(at, pattern, ""),
             Some(digits) if second.is_some() && number(digits).is_some() => {
-                Self::of(at, pattern, &format!(".{digits}"))
+                Self::new(at, pattern, &format!(".{digits}"))
             }
             Some(_) => None,
         }
     }
 
-    fn of(at: DateTime, pattern: &'static str, fraction: &str) -> Option<Self> {
+    fn new(at: DateTime, pattern: &'static str, fraction: &str) -> Option<Self> {
         let start = at.instant()?;
         Some(Self { start, iso: start.format(pattern) + fraction })
     }

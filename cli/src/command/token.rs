@@ -1,25 +1,25 @@
 //! `tessera token`: enroll and manage tokens.
 
 mod assign;
-mod batch;
-mod bulk;
-mod change;
+mod batch_runner;
 mod export;
 mod import;
 mod init;
 mod invite;
+mod lifecycle;
 mod list;
 mod lookup;
-mod otp;
+mod next_otps;
 mod program;
-mod qr;
+mod properties;
+mod terminal_qr;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::{CheckRequest, Client, TokenSelector, UserRef, Verdict};
 use tessera_core::record::TokenType;
 
-use self::bulk::{Change, Selection};
+use self::lifecycle::{Change, Selection};
 use super::connection::Connection;
 use super::suggested_values::SuggestedValues;
 use super::timestamp;
@@ -52,26 +52,26 @@ pub(crate) enum Token {
     #[command(name = "program-etokens", after_help = program::ETOKEN_EXAMPLES)]
     ProgramETokens(program::ProgramETokens),
     /// Enable tokens.
-    #[command(after_help = bulk::examples("enable"))]
+    #[command(after_help = lifecycle::examples("enable"))]
     Enable(Selection),
     /// Disable tokens so that they cannot be used to log in.
-    #[command(after_help = bulk::examples("disable"))]
+    #[command(after_help = lifecycle::examples("disable"))]
     Disable(Selection),
     /// Delete tokens permanently.
-    #[command(after_help = bulk::examples("remove"))]
+    #[command(after_help = lifecycle::examples("remove"))]
     Remove(Selection),
     /// Reset fail counters, unlocking locked tokens.
-    #[command(after_help = bulk::examples("reset"))]
+    #[command(after_help = lifecycle::examples("reset"))]
     Reset(Selection),
     /// Assign a token to a user, or assign many tokens from a CSV file.
     #[command(after_help = assign::EXAMPLES)]
     Assign(assign::Assign),
     /// Unassign tokens from their owners.
-    #[command(after_help = bulk::examples("unassign"))]
+    #[command(after_help = lifecycle::examples("unassign"))]
     Unassign(Selection),
     /// Show a token's next OTPs without consuming them; must be enabled on the servers and by a policy.
     #[command(after_help = "Example:\n  tessera token otp DOTP0001 --count 31")]
-    Otp(otp::Otp),
+    Otp(next_otps::Otp),
     /// Disable a lost token and replace it with a temporary password, email or SMS token.
     #[command(
         after_help = "Examples:\n  tessera token lost OATH0001\n  tessera token lost OATH0001 --by sms"
@@ -86,25 +86,25 @@ pub(crate) enum Token {
     },
     /// Set the PIN that is entered on the device (motp) or included in its responses (ocra2).
     #[command(name = "set-device-pin", after_help = "Example:\n  tessera token set-device-pin LSMO0001 6666")]
-    SetDevicePin(change::SetPin),
+    SetDevicePin(properties::SetPin),
     /// Set the PIN that is entered before the OTP.
     #[command(name = "set-pin", after_help = "Example:\n  tessera token set-pin OATH0001 1234")]
-    SetPin(change::SetPin),
+    SetPin(properties::SetPin),
     /// Change token properties, such as windows, fail limit and description.
-    #[command(after_help = change::SET_EXAMPLES)]
-    Set(Box<change::Set>),
+    #[command(after_help = properties::SET_EXAMPLES)]
+    Set(Box<properties::Set>),
     /// Limit when and how often tokens can be used.
-    #[command(after_help = change::LIMIT_EXAMPLES)]
-    Limit(change::Limit),
+    #[command(after_help = properties::LIMIT_EXAMPLES)]
+    Limit(properties::Limit),
     /// Set a token's realms.
     #[command(name = "set-realms", after_help = "Example:\n  tessera token set-realms OATH0001 demo staff")]
-    SetRealms(change::SetRealms),
+    SetRealms(properties::SetRealms),
     /// Copy the PIN from one token to another.
     #[command(name = "copy-pin", after_help = "Example:\n  tessera token copy-pin OATH0001 OATH0002")]
-    CopyPin(change::CopyArgs),
+    CopyPin(properties::CopyArgs),
     /// Copy the owner and realms from one token to another.
     #[command(name = "copy-owner", after_help = "Example:\n  tessera token copy-owner OATH0001 OATH0002")]
-    CopyOwner(change::CopyArgs),
+    CopyOwner(properties::CopyArgs),
     /// Identify a token by one of its OTPs.
     #[command(after_help = "Example:\n  tessera token find 755224 --realm demo")]
     Find(lookup::Find),

@@ -10,7 +10,7 @@ use crate::command::timestamp::Timestamp;
 const PAGE_SIZE: u64 = 5000;
 
 /// Calls `visit` for every token that matches `request`, page by page.
-pub(super) async fn each(
+pub(super) async fn for_each(
     client: &Client,
     request: &ShowRequest,
     mut visit: impl FnMut(TokenRow),
@@ -45,33 +45,33 @@ pub(super) struct FoundTokens {
 /// The server's filter ignores logins but matches user IDs and resolver specifications, which users do not
 /// expect, so it serves only as a prefilter. Searching logins makes the server query the resolvers for all
 /// owners, which may fail.
-pub(super) async fn containing(
+pub(super) async fn search(
     client: &Client,
-    within: &ShowRequest,
+    query: &ShowRequest,
     text: &str,
 ) -> Result<FoundTokens, ClientError> {
-    let part = text.to_lowercase();
+    let needle = text.to_lowercase();
     let mut found = BTreeMap::new();
-    let mut take = |token: TokenRow| {
-        if contains_text(&token, &part) {
+    let mut add_match = |token: TokenRow| {
+        if contains_text(&token, &needle) {
             found.insert(token.serial.clone(), token);
         }
     };
     let mut owner_search_error = None;
-    if within.user.as_deref().is_some_and(|user| !user.trim().is_empty()) {
-        each(client, within, &mut take).await?;
+    if query.user.as_deref().is_some_and(|user| !user.trim().is_empty()) {
+        for_each(client, query, &mut add_match).await?;
     } else {
-        let by_text = ShowRequest { user: None, filter: Some(text.to_owned()), ..within.clone() };
-        each(client, &by_text, &mut take).await?;
-        let by_owner = ShowRequest { user: Some(format!("*{text}*")), ..within.clone() };
-        owner_search_error = each(client, &by_owner, &mut take).await.err();
+        let by_text = ShowRequest { user: None, filter: Some(text.to_owned()), ..query.clone() };
+        for_each(client, &by_text, &mut add_match).await?;
+        let by_owner = ShowRequest { user: Some(format!("*{text}*")), ..query.clone() };
+        owner_search_error = for_each(client, &by_owner, &mut add_match).await.err();
     }
     Ok(FoundTokens { tokens: found.into_values().collect(), owner_search_error })
 }
 
-fn contains_text(token: &TokenRow, part: &str) -> bool {
+fn contains_text(token: &TokenRow, needle: &str) -> bool {
     let fields = [&token.serial, &token.token_type, &token.description, &token.login];
-    fields.iter().any(|text| text.to_lowercase().contains(part))
+    fields.iter().any(|text| text.to_lowercase().contains(needle))
 }
 
 /// Sorts tokens as the server does: by `column`, or by description by default.

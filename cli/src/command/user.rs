@@ -13,7 +13,7 @@ use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, User
 
 use self::end_sessions::EndSessions;
 use super::prompt::Confirmation;
-use super::resolver::{name_of, names_of};
+use super::resolver::{format_resolvers, resolver_name};
 use super::token_search;
 use super::{realm, resolver};
 use crate::output::{self, Format};
@@ -153,8 +153,8 @@ fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
     let UsersPreview { changes, first, .. } = preview;
     if format == Format::Json {
         let mut value = changes_json(changes);
-        if let Some(members) = value.as_object_mut() {
-            members.insert("first".to_owned(), first.iter().map(user_json).collect());
+        if let Some(fields) = value.as_object_mut() {
+            fields.insert("first".to_owned(), first.iter().map(user_json).collect());
         }
         return output::json(&value);
     }
@@ -232,16 +232,16 @@ fn field_pattern(text: &str) -> Result<(String, String), String> {
 }
 
 /// Awaits a slow request, showing the elapsed time on a terminal.
-async fn with_elapsed_time<T>(description: &str, listing: impl Future<Output = T>) -> T {
-    let mut listing = std::pin::pin!(listing);
+async fn with_elapsed_time<T>(description: &str, request: impl Future<Output = T>) -> T {
+    let mut request = std::pin::pin!(request);
     let started = Instant::now();
     loop {
-        match tokio::time::timeout(Duration::from_secs(1), &mut listing).await {
-            Ok(listed) => {
+        match tokio::time::timeout(Duration::from_secs(1), &mut request).await {
+            Ok(result) => {
                 if output::stderr_is_terminal() && started.elapsed() >= Duration::from_secs(1) {
                     output::progress("");
                 }
-                return listed;
+                return result;
             }
             Err(_) if output::stderr_is_terminal() => {
                 output::progress(&format!("{description}: {} s", started.elapsed().as_secs()));
@@ -254,15 +254,15 @@ async fn with_elapsed_time<T>(description: &str, listing: impl Future<Output = T
 /// Returns the resolver name and user ID of every token owner.
 async fn owners(client: &Client) -> anyhow::Result<BTreeSet<(String, String)>> {
     let mut owners = BTreeSet::new();
-    token_search::each(client, &ShowRequest::default(), |token| {
-        owners.insert((name_of(&token.resolver).to_owned(), token.user_id));
+    token_search::for_each(client, &ShowRequest::default(), |token| {
+        owners.insert((resolver_name(&token.resolver).to_owned(), token.user_id));
     })
     .await?;
     Ok(owners)
 }
 
 /// Returns true if the server reports that the administrator may view tokens in every realm.
-async fn sees_all_tokens(client: &Client) -> bool {
+async fn can_view_all_tokens(client: &Client) -> bool {
     let context = client.call(Method::Get, "/manage/context", &[]).await.unwrap_or_default();
     let rights = context.pointer("/detail/permissions/anyRealm").and_then(Value::as_array);
     rights.is_some_and(|rights| rights.iter().any(|right| right == "admin/show"))
@@ -276,8 +276,8 @@ pub(super) async fn note_if_unknown(client: &Client, login: &str, realm: Option<
     }
     let fields = vec![("username".to_owned(), login.to_owned())];
     let query = UserQuery { realm, fields, ..UserQuery::default() };
-    let listed = tokio::time::timeout(LOOKUP_TIMEOUT, client.list_users(&query)).await;
-    if let Ok(Ok(page)) = listed
+    let result = tokio::time::timeout(LOOKUP_TIMEOUT, client.list_users(&query)).await;
+    if let Ok(Ok(page)) = result
         && page.users.is_empty()
     {
         output::note(&format!("user {login} was not found in any resolver"));
@@ -304,8 +304,10 @@ impl User {
         }
         if list.without_token {
             let owners = owners(client).await?;
-            users.retain(|user| !owners.contains(&(name_of(&user.resolver).to_owned(), user.userid.clone())));
-            if !sees_all_tokens(client).await {
+            users.retain(|user| {
+                !owners.contains(&(resolver_name(&user.resolver).to_owned(), user.userid.clone()))
+            });
+            if !can_view_all_tokens(client).await {
                 output::note("This list includes users whose tokens you are not allowed to see.");
             }
         }
@@ -342,7 +344,7 @@ fn print_users(users: &[UserRow], format: Format) -> anyhow::Result<()> {
                     user.userid.clone(),
                     name,
                     user.email.clone(),
-                    names_of(std::slice::from_ref(&user.resolver)),
+                    format_resolvers(std::slice::from_ref(&user.resolver)),
                 ]
             });
             output::table(&["LOGIN", "ID", "NAME", "EMAIL", "RESOLVER"], rows);

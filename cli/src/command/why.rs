@@ -166,8 +166,8 @@ fn failure_hint(code: Option<&str>) -> &'static str {
 
 fn describe_last_login(login: &LastLogin) -> String {
     let LastLogin { time, result, detail, client, .. } = login;
-    let end = if result == "rejected" { format!("{result}: {detail}") } else { result.clone() };
-    format!("last login at {} UTC from {client}: {end}", format_seconds(time))
+    let outcome = if result == "rejected" { format!("{result}: {detail}") } else { result.clone() };
+    format!("last login at {} UTC from {client}: {outcome}", format_seconds(time))
 }
 
 /// Returns the STATE cell for a token.

@@ -30,7 +30,7 @@ impl Table {
     /// Renders the table for a terminal of `max_width` columns, wrapping cells and omitting empty columns.
     pub(super) fn fit_to_width(mut self, max_width: usize) -> Vec<String> {
         self.drop_empty();
-        self.wrapped(max_width).concat()
+        self.wrap_rows(max_width).concat()
     }
 
     /// Like [`Self::fit_to_width`], but moves the last column below its rows if words would otherwise be split.
@@ -39,7 +39,7 @@ impl Table {
         self.drop_empty();
         // If the text column was empty, it has been dropped and another column is last.
         if !has_texts || min_width(&self.column_widths(), GAP) <= max_width {
-            return self.wrapped(max_width).concat();
+            return self.wrap_rows(max_width).concat();
         }
         let texts: Vec<Option<String>> = self.rows.iter_mut().map(Vec::pop).collect();
         // Text below its row needs no header.
@@ -49,7 +49,7 @@ impl Table {
             .map(|text| wrap(text.as_deref().unwrap_or_default(), max_width.saturating_sub(INDENT)));
         let below = std::iter::once(Vec::new()).chain(below);
         let indented = |line: &String| format!("{:INDENT$}{line}", "");
-        let rows = self.wrapped(max_width).into_iter().zip(below);
+        let rows = self.wrap_rows(max_width).into_iter().zip(below);
         rows.flat_map(|(row, text)| {
             row.into_iter()
                 .chain(text.iter().filter(|line| !line.is_empty()).map(indented))
@@ -59,7 +59,7 @@ impl Table {
     }
 
     /// Returns the wrapped lines of each row.
-    fn wrapped(&self, max_width: usize) -> Vec<Vec<String>> {
+    fn wrap_rows(&self, max_width: usize) -> Vec<Vec<String>> {
         let column_widths = self.column_widths();
         // Narrow the gaps before splitting words.
         let gap = if min_width(&column_widths, GAP) <= max_width { GAP } else { 1 };
@@ -86,7 +86,7 @@ impl Table {
     fn column_widths(&self) -> Vec<ColumnWidth> {
         let columns = self.rows.iter().map(Vec::len).max().unwrap_or_default();
         (0..columns)
-            .map(|column| ColumnWidth::of(self.rows.iter().filter_map(|row| row.get(column))))
+            .map(|column| ColumnWidth::measure(self.rows.iter().filter_map(|row| row.get(column))))
             .collect()
     }
 }
@@ -99,7 +99,7 @@ struct ColumnWidth {
 }
 
 impl ColumnWidth {
-    fn of(cells: impl Iterator<Item = impl AsRef<str>>) -> Self {
+    fn measure(cells: impl Iterator<Item = impl AsRef<str>>) -> Self {
         let mut column_width = Self { natural: 0, minimum: 0 };
         for cell in cells {
             let cell = cell.as_ref();
@@ -245,8 +245,8 @@ mod tests {
     #[test]
     fn long_values_are_not_truncated() {
         let value = "0123456789".repeat(30);
-        for fitted in [Table::fit_to_width, Table::fit_with_text_below] {
-            let lines = fitted(table(&[&["KEY", "VALUE"], &["DefaultOtpLen", &value]]), 80);
+        for fit in [Table::fit_to_width, Table::fit_with_text_below] {
+            let lines = fit(table(&[&["KEY", "VALUE"], &["DefaultOtpLen", &value]]), 80);
             let displayed: String = lines.iter().skip(1).flat_map(|line| line.split(' ')).collect();
             assert_eq!(displayed, format!("DefaultOtpLen{value}"));
             assert!(lines.iter().all(|line| line.len() <= 80), "{lines:?}");

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Instant;
 
-use crate::dev_cluster::{DevCluster, accepted, each, enroll, serial};
+use crate::dev_cluster::{DevCluster, enroll, for_each_token, serial, try_login};
 
 /// Number of tokens: 200, or `TESSERA_BACKUP_TOKENS` for measurements.
 fn tokens() -> usize {
@@ -21,32 +21,32 @@ fn timed<T>(description: &str, work: impl FnOnce() -> T) -> T {
 }
 
 /// How many of a token's OTPs were used before the backup.
-const fn used(number: usize) -> usize {
+const fn used_otps(number: usize) -> usize {
     number % 4
 }
 
 /// Creates a stopped cluster with empty data directories and another cluster's key.
-fn empty_cluster(temp: &Path, name: &str, nodes: u16, key_of: &DevCluster) -> DevCluster {
+fn empty_cluster(temp: &Path, name: &str, nodes: u16, key_source: &DevCluster) -> DevCluster {
     let mut env = DevCluster::start(temp, name, nodes);
     env.stop();
     for id in 1..=nodes {
         fs::remove_dir_all(env.directory.join(format!("node-{id}/data"))).unwrap();
     }
-    fs::copy(key_of.path("cluster.key"), env.path("cluster.key")).unwrap();
+    fs::copy(key_source.path("cluster.key"), env.path("cluster.key")).unwrap();
     env
 }
 
 #[test]
-fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
+fn a_live_backup_restores_into_a_new_cluster() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let (temp, tokens) = (tempfile::tempdir().unwrap(), tokens());
     let mut source = DevCluster::start(temp.path(), "source", 3);
     let client = runtime.block_on(source.client());
     runtime.block_on(async {
         enroll(&client, tokens).await;
-        each(&client, tokens, |client, number| async move {
-            for counter in 0..used(number) {
-                assert!(accepted(&client, number, counter).await, "{} at {counter}", serial(number));
+        for_each_token(&client, tokens, |client, number| async move {
+            for counter in 0..used_otps(number) {
+                assert!(try_login(&client, number, counter).await, "{} at {counter}", serial(number));
             }
         })
         .await;
@@ -56,7 +56,7 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     timed("create", || source.run_ok(&["backup", "create", &file, "--backup-key", &key]));
     println!("{tokens} tokens: {} bytes", fs::metadata(&file).unwrap().len());
     let old_session = client.session().unwrap();
-    runtime.block_on(async { assert!(accepted(&client, 0, used(0)).await, "after the backup") });
+    runtime.block_on(async { assert!(try_login(&client, 0, used_otps(0)).await, "after the backup") });
 
     let cluster_key = source.path("cluster.key");
     let verify = ["backup", "verify", &file, "--backup-key", &key, "--cluster-key", &cluster_key];
@@ -69,12 +69,12 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     let bytes = fs::read(&file).unwrap();
     assert!(!bytes.windows(4).any(|window| window == b"HOTP"), "serials are readable in the file");
 
-    let restore = |config: &str, more: &[&str]| -> Vec<String> {
+    let restore = |config: &str, extra_args: &[&str]| -> Vec<String> {
         let fixed = ["backup", "restore", &file, "--backup-key", &key, "--config", config];
-        fixed.iter().chain(more).map(|text| (*text).to_owned()).collect()
+        fixed.iter().chain(extra_args).map(|text| (*text).to_owned()).collect()
     };
-    let own = restore(&source.path("node-1/node.toml"), &[]);
-    let message = source.run_failing(&as_arguments(&own));
+    let same_cluster_args = restore(&source.path("node-1/node.toml"), &[]);
+    let message = source.run_failing(&as_arguments(&same_cluster_args));
     assert!(message.contains("the cluster that the backup was taken from"), "{message}");
 
     let mut target = empty_cluster(temp.path(), "target", 3, &source);
@@ -90,13 +90,13 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
         stale.set_session(Some(old_session));
         assert!(stale.key_status().await.is_err(), "old sessions must be rejected");
         let client = target.client().await;
-        each(&client, tokens, |client, number| async move {
-            let next = used(number);
+        for_each_token(&client, tokens, |client, number| async move {
+            let next = used_otps(number);
             if next > 0 {
-                assert!(!accepted(&client, number, next - 1).await, "{} before the backup", serial(number));
+                assert!(!try_login(&client, number, next - 1).await, "{} before the backup", serial(number));
             }
-            assert!(accepted(&client, number, next).await, "{} next", serial(number));
-            assert!(!accepted(&client, number, next).await, "{} twice", serial(number));
+            assert!(try_login(&client, number, next).await, "{} next", serial(number));
+            assert!(!try_login(&client, number, next).await, "{} twice", serial(number));
         })
         .await;
     });
@@ -124,9 +124,9 @@ fn restore_with_advanced_counters(
     runtime.block_on(async {
         let client = advanced.client().await;
         for number in 0..4 {
-            let next = used(number);
-            assert!(!accepted(&client, number, next).await, "{} may have been used", serial(number));
-            assert!(accepted(&client, number, next + 2).await, "{}", serial(number));
+            let next = used_otps(number);
+            assert!(!try_login(&client, number, next).await, "{} may have been used", serial(number));
+            assert!(try_login(&client, number, next + 2).await, "{}", serial(number));
         }
     });
     advanced.stop();

@@ -47,13 +47,13 @@ fn replies_match_the_openapi_schema() {
     let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
     // The phase `coverage` has no limit on its requests and takes minutes.
     let fixed = vec!["--phases", "fuzzing", "--max-examples", EXAMPLES];
-    let extent = seconds.as_deref().map_or(fixed, |seconds| vec!["--max-time", seconds]);
+    let limit_args = seconds.as_deref().map_or(fixed, |seconds| vec!["--max-time", seconds]);
     let output = Command::new("schemathesis")
         .current_dir(directory.path())
         // The order of Python's sets depends on this.
         .env("PYTHONHASHSEED", "0")
         .args(["run", &format!("{url}/openapi.json"), "--checks", CHECKS, "--seed", &seed])
-        .args(extent)
+        .args(limit_args)
         .args(["--header", &format!("Authorization: Bearer {key}"), "--no-color", "--continue-on-failure"])
         .args(["--suppress-health-check", "all", "--request-timeout", "120", "--warnings", "off"])
         .args(EXCLUDED_PATHS.iter().flat_map(|path| ["--exclude-path", path]))

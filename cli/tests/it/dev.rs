@@ -19,18 +19,18 @@ pub(crate) const PASSWORD: &str = "geheim geheim";
 /// Long timeouts for busy machines: these tests are not about elections or slow commits.
 const LONG_TIMEOUTS: &str = "[cluster]\ntiming = \"wan\"\ncommit_timeout_ms = 60000\n";
 
-pub(crate) fn command(directory: &Path, more: &[&str]) -> Command {
-    tessera(&[&["dev", "--data-dir", directory.to_str().unwrap()], more].concat())
+pub(crate) fn command(directory: &Path, args: &[&str]) -> Command {
+    tessera(&[&["dev", "--data-dir", directory.to_str().unwrap()], args].concat())
 }
 
 /// Creates the files of a cluster without starting it, and adds [`LONG_TIMEOUTS`] to each node's configuration.
 ///
 /// `tessera dev` does not pass these settings to its nodes, but keeps existing files. It writes them all before it opens the
 /// first node's log, and fails there if that is a directory.
-fn prepare(directory: &Path, more: &[&str]) {
+fn prepare(directory: &Path, args: &[&str]) {
     let log = directory.join("node-1/node.log");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&log).unwrap();
-    let output = command(directory, more).output().unwrap();
+    let output = command(directory, args).output().unwrap();
     assert!(directory.join("dev.json").exists(), "{}", stderr(&output));
     std::fs::remove_dir(log).unwrap();
     let configs = (1..=9).map(|id| directory.join(format!("node-{id}/node.toml")));
@@ -48,26 +48,26 @@ pub(crate) struct Dev {
 }
 
 impl Dev {
-    pub(crate) fn start(directory: &Path, more: &[&str]) -> Self {
-        Self::start_with(directory, more, &[])
+    pub(crate) fn start(directory: &Path, args: &[&str]) -> Self {
+        Self::start_with(directory, args, &[])
     }
 
     /// Starts one node on free ports and waits until it is ready. Returns it with its HTTP port.
-    pub(crate) fn serve(directory: &Path, more: &[&str], environment: &[(&str, &str)]) -> (Self, u16) {
+    pub(crate) fn serve(directory: &Path, args: &[&str], environment: &[(&str, &str)]) -> (Self, u16) {
         let port = free_ports(2);
         let (http, cluster) = (port.to_string(), (port + 1).to_string());
         let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-        let mut dev = Self::start_with(directory, &[more, &options].concat(), environment);
+        let mut dev = Self::start_with(directory, &[args, &options].concat(), environment);
         dev.ready();
         (dev, port)
     }
 
     /// Starts the cluster with extra environment variables. A new cluster gets long timeouts.
-    pub(crate) fn start_with(directory: &Path, more: &[&str], environment: &[(&str, &str)]) -> Self {
+    pub(crate) fn start_with(directory: &Path, args: &[&str], environment: &[(&str, &str)]) -> Self {
         if !directory.join("dev.json").exists() {
-            prepare(directory, more);
+            prepare(directory, args);
         }
-        let mut command = command(directory, more);
+        let mut command = command(directory, args);
         command.envs(environment.iter().copied());
         Self::spawn(command)
     }
@@ -81,16 +81,16 @@ impl Dev {
 
     /// Waits for the startup banner and returns its lines.
     pub(crate) fn ready(&mut self) -> Vec<String> {
-        let mut printed = Vec::new();
+        let mut banner = Vec::new();
         for line in self.lines.by_ref() {
             let line = line.unwrap();
             let last = line.starts_with("Ctrl-C");
-            printed.push(line);
+            banner.push(line);
             if last {
-                return printed;
+                return banner;
             }
         }
-        panic!("`tessera dev` exited during startup: {printed:?}");
+        panic!("`tessera dev` exited during startup: {banner:?}");
     }
 
     pub(crate) fn stop(mut self) {
@@ -138,8 +138,8 @@ pub(crate) fn run(arguments: &[&str], home: &Path) -> Output {
     tessera(arguments).arg(TIMEOUT).env("XDG_STATE_HOME", home).output().unwrap()
 }
 
-fn curl_lines(printed: &[String]) -> Vec<&str> {
-    printed.iter().map(|line| line.trim()).filter(|line| line.starts_with("curl ")).collect()
+fn curl_lines(banner: &[String]) -> Vec<&str> {
+    banner.iter().map(|line| line.trim()).filter(|line| line.starts_with("curl ")).collect()
 }
 
 #[test]
@@ -151,8 +151,8 @@ fn the_printed_curl_commands_work() {
         temp.path(),
         &["--http-port", &free_ports(1).to_string(), "--cluster-port", &free_ports(1).to_string()],
     );
-    let printed = dev.ready();
-    let curl = curl_lines(&printed);
+    let banner = dev.ready();
+    let curl = curl_lines(&banner);
     assert_eq!(run_in_shell(curl[0])["result"]["value"], true, "the first login");
     assert_eq!(run_in_shell(curl[1])["result"]["value"], false, "the replay");
     let output = run_in_shell(curl[2]);
@@ -169,9 +169,9 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
     // Exactly as a user starts it: in a new directory, with the default timeouts.
     let mut dev = Dev::spawn(command(&directory, &options));
-    let printed = dev.ready();
-    assert!(printed.iter().any(|line| line.contains(&url)), "{printed:#?}");
-    assert!(printed.iter().any(|line| line.contains(PASSWORD)), "{printed:#?}");
+    let banner = dev.ready();
+    assert!(banner.iter().any(|line| line.contains(&url)), "{banner:#?}");
+    assert!(banner.iter().any(|line| line.contains(PASSWORD)), "{banner:#?}");
 
     let file = cluster_file(&directory);
     assert_eq!(file["nodes"][0]["http"], url);
@@ -179,9 +179,9 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     let pid = file["nodes"][0]["pid"].as_u64().unwrap();
     assert!(is_alive(pid));
 
-    assert_eq!(curl_lines(&printed).len(), 3);
-    assert!(printed.iter().any(|line| line.starts_with("  oathtool --hotp -c 1 ")), "{printed:#?}");
-    use_as_administrator(&url, &home);
+    assert_eq!(curl_lines(&banner).len(), 3);
+    assert!(banner.iter().any(|line| line.starts_with("  oathtool --hotp -c 1 ")), "{banner:#?}");
+    run_admin_commands(&url, &home);
 
     dev.stop();
     assert!(!is_alive(pid), "the node must exit with its parent");
@@ -219,15 +219,15 @@ pub(crate) fn is_ready(port: &str) -> bool {
         && reply.starts_with("HTTP/1.1 200")
 }
 
-fn use_as_administrator(url: &str, home: &Path) {
+fn run_admin_commands(url: &str, home: &Path) {
     let login = ["login", "--url", url, "--user", "admin", "--password"];
     assert_eq!(run(&[&login[..], &["wrong"]].concat(), home).status.code(), Some(4));
     json(&[&login[..], &[PASSWORD, "--json"]].concat(), home);
     let status = json(&["cluster", "status", "--json"], home);
     assert_eq!(status["nodes"][0]["role"], "leader", "{status}");
     assert_eq!(status["nodes"][0]["reachable"], true);
-    let compared = json(&["cluster", "compare", "--json"], home);
-    assert_eq!((&compared["equal"], &compared["complete"]), (&Value::Bool(true), &Value::Bool(true)));
+    let comparison = json(&["cluster", "compare", "--json"], home);
+    assert_eq!((&comparison["equal"], &comparison["complete"]), (&Value::Bool(true), &Value::Bool(true)));
     let audit = json(&["audit", "verify", "--json"], home);
     assert_eq!((&audit["ok"], &audit["nodes"][0]["check"]["fault"]), (&Value::Bool(true), &Value::Null));
     assert!(audit["nodes"][0]["rows"].as_u64().unwrap() > 0, "{audit}");

@@ -17,7 +17,7 @@ use crate::support::{WAIT_LIMIT, stderr, stdout};
 pub(crate) const PIN: &str = "1234";
 /// The seed of the test vectors in RFC 4226, 6238 and 6287: `12345678901234567890`.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
-const TASKS: usize = 8;
+const CONCURRENCY: usize = 8;
 
 /// A cluster in a directory, which can be stopped and restarted.
 pub(crate) struct DevCluster {
@@ -124,7 +124,7 @@ pub(crate) fn serial(number: usize) -> String {
 
 /// Enrolls tokens with the RFC 4226 seed and [`PIN`].
 pub(crate) async fn enroll(client: &Client, count: usize) {
-    each(client, count, |client, number| async move {
+    for_each_token(client, count, |client, number| async move {
         let request = InitRequest {
             token_type: "hmac".to_owned(),
             serial: Some(serial(number)),
@@ -146,7 +146,7 @@ pub(crate) async fn enroll(client: &Client, count: usize) {
 }
 
 /// Runs `work` for each number below `count`, several at a time.
-pub(crate) async fn each<F>(
+pub(crate) async fn for_each_token<F>(
     client: &Client,
     count: usize,
     work: impl Fn(Client, usize) -> F + Send + Sync + Clone + 'static,
@@ -154,16 +154,16 @@ pub(crate) async fn each<F>(
     F: Future<Output = ()> + Send,
 {
     let mut tasks = tokio::task::JoinSet::new();
-    for task in 0..TASKS {
+    for task in 0..CONCURRENCY {
         let (client, work) = (client.clone(), work.clone());
         tasks.spawn(async move {
-            for number in (task..count).step_by(TASKS) {
+            for number in (task..count).step_by(CONCURRENCY) {
                 work(client.clone(), number).await;
             }
         });
     }
-    while let Some(ended) = tasks.join_next().await {
-        ended.unwrap();
+    while let Some(result) = tasks.join_next().await {
+        result.unwrap();
     }
 }
 
@@ -172,7 +172,7 @@ pub(crate) static UNANSWERED: AtomicUsize = AtomicUsize::new(0);
 
 /// Returns true if the OTP for `counter` is accepted. If a leader change leaves the outcome unknown, as
 /// happens on a busy machine, the result is inferred from the token's counter.
-pub(crate) async fn accepted(client: &Client, number: usize, counter: usize) -> bool {
+pub(crate) async fn try_login(client: &Client, number: usize, counter: usize) -> bool {
     let pass = format!("{PIN}{}", otp(counter));
     let started = Instant::now();
     loop {

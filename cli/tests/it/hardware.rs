@@ -82,7 +82,7 @@ impl Fixture {
         path
     }
 
-    fn recorded(&self, name: &str) -> String {
+    fn read_recording(&self, name: &str) -> String {
         std::fs::read_to_string(self.temp.path().join(name)).unwrap()
     }
 }
@@ -91,7 +91,7 @@ impl Fixture {
 fn many_tokens_are_changed_listed_and_programmed() {
     let fixture = Fixture::open();
     change_by_filter(&fixture);
-    print_a_list(&fixture);
+    list_next_otps(&fixture);
     program_yubikeys(&fixture, first_otp);
     program_etokens(&fixture, first_otp);
     fixture.dev.stop();
@@ -113,7 +113,7 @@ fn ykman_understands_the_command_lines() {
     require("ykman", &["--version"]);
     let fixture = Fixture::open();
     for line in program_yubikeys(&fixture, first_otp) {
-        assert_understood(&line);
+        assert_ykman_accepts(&line);
     }
     fixture.dev.stop();
 }
@@ -135,8 +135,8 @@ fn change_by_filter(fixture: &Fixture) {
         let rows = rows.as_array().unwrap().iter().filter(|row| row["active"] == state);
         rows.map(|row| row["serial"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
-    let named = fixture.json("token disable M* --type hmac --dry-run");
-    assert_eq!((&named["dry_run"], named["tokens"].as_array().unwrap().len()), (&json!(true), 40));
+    let dry_run = fixture.json("token disable M* --type hmac --dry-run");
+    assert_eq!((&dry_run["dry_run"], dry_run["tokens"].as_array().unwrap().len()), (&json!(true), 40));
     let (code, text) = fixture.run_failing("token disable --filter imported");
     assert_eq!(code, Some(2), "cannot confirm without a terminal: {text}");
     assert!(text.contains("42 tokens would be disabled") && text.contains("--yes"), "{text}");
@@ -155,7 +155,7 @@ fn change_by_filter(fixture: &Fixture) {
 }
 
 /// RFC 4226 appendix D.
-fn print_a_list(fixture: &Fixture) {
+fn list_next_otps(fixture: &Fixture) {
     let seed = "3132333435363738393031323334353637383930";
     let users = fixture.temp.path().join("users");
     std::fs::write(&users, "alice:x:1:1::/:/bin/sh\n").unwrap();
@@ -185,17 +185,17 @@ fn program_yubikeys(fixture: &Fixture, first_otp: fn(&[u8]) -> String) -> Vec<St
         fixture.run_ok(&line, "\nx\n")
     };
     assert_eq!(program("--slot 2"), "UBOM1382015_2\n");
-    let input = fixture.recorded("typed");
+    let input = fixture.read_recording("typed");
     assert!(input.ends_with("\ny\n") && input.len() == 35, "{input}");
     let key = BASE32_NOPAD.decode(input.lines().next().unwrap().as_bytes()).unwrap();
     assert!(fixture.is_accepted("UBOM1382015_2", &first_otp(&key)));
     assert_eq!(program("--mode aes --prefix ecebeeejedecebeg"), "UBAM1382015_1\n");
     assert!(fixture.is_accepted("UBAM1382015_1", AES_OTP), "ykman's key must be enrolled");
     assert_eq!(program("--mode static --slot 2"), "UBSM1382015_2\n");
-    assert!(fixture.is_accepted("UBSM1382015_2", fixture.recorded("typed").lines().next().unwrap()));
+    assert!(fixture.is_accepted("UBSM1382015_2", fixture.read_recording("typed").lines().next().unwrap()));
     assert_eq!(program("--challenge-response"), "UBOM1382015_1\n");
 
-    let calls = fixture.recorded("calls");
+    let calls = fixture.read_recording("calls");
     assert!(!calls.contains(input.trim_end_matches("\ny\n")), "a secret on a command line: {calls}");
     let printed = fixture.run_ok("token program-yubikeys --mode aes --print 77 78", "");
     assert_eq!(printed.lines().count(), 2);
@@ -223,7 +223,7 @@ fn oathtool(key: &[u8]) -> String {
 
 /// Asserts that `ykman` accepts the command line. Without a YubiKey it still fails, but with a different exit
 /// code.
-fn assert_understood(line: &str) {
+fn assert_ykman_accepts(line: &str) {
     const USAGE_EXIT_CODE: i32 = 2;
     let mut words = line.split(' ');
     let program = words.next().unwrap();
@@ -239,8 +239,9 @@ fn program_etokens(fixture: &Fixture, first_otp: fn(&[u8]) -> String) {
     let line = format!("token program-etokens --program {} --json", script.display());
     let card: Value = serde_json::from_str(&fixture.run_ok(&line, "\nx\n")).unwrap();
     assert_eq!(card["serial"], "0002ABCD");
-    let given = fixture.recorded("card.in");
-    let value = |name: &str| given.lines().find_map(|line| line.strip_prefix(name)).unwrap().to_owned();
+    let script_input = fixture.read_recording("card.in");
+    let value =
+        |name: &str| script_input.lines().find_map(|line| line.strip_prefix(name)).unwrap().to_owned();
     assert_eq!((&card["user_pin"], &card["so_pin"]), (&json!(value("userpin=")), &json!(value("sopin="))));
     let key = value("key=");
     assert_eq!(key.len(), 40);

@@ -24,9 +24,9 @@ impl Files<'_> {
     }
 
     /// Runs an import without a terminal, and returns the last output line and standard error.
-    fn import(&self, path: &Path, kind: &str, more: &[&str]) -> (String, String) {
+    fn import(&self, path: &Path, kind: &str, args: &[&str]) -> (String, String) {
         let (_, output, problem) =
-            self.operator.run_script(&[&[kind, "import", path.to_str().unwrap()], more].concat());
+            self.operator.run_script(&[&[kind, "import", path.to_str().unwrap()], args].concat());
         (output.lines().last().unwrap_or_default().to_owned(), problem)
     }
 }
@@ -39,7 +39,7 @@ fn imports_can_be_previewed() {
     let files = Files { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
     files.operator.log_in();
     user_import_previews_removals(&files);
-    hardware_tokens_come_with_their_users(&files);
+    token_import_assigns_owners(&files);
     policy_import_previews_changes(&files);
 }
 
@@ -72,9 +72,9 @@ fn user_import_previews_removals(files: &Files<'_>) {
     let ansi = files.write("ansi.csv", b"username,userid,surname\nanna,0001,M\xfcller\n");
     let (_, problem) = files.import(&ansi, "user", &staff);
     assert!(problem.contains("line 2 is not valid UTF-8") && problem.contains("windows-1252"), "{problem}");
-    let named = [&staff[..], &["--encoding", "windows-1252"]].concat();
-    let typed = [&["user", "import", ansi.to_str().unwrap()], &named[..]].concat();
-    let text = files.operator.run_ok(&[&typed[..], &["--dry-run", "--json"]].concat());
+    let with_encoding = [&staff[..], &["--encoding", "windows-1252"]].concat();
+    let command = [&["user", "import", ansi.to_str().unwrap()], &with_encoding[..]].concat();
+    let text = files.operator.run_ok(&[&command[..], &["--dry-run", "--json"]].concat());
     let preview: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(
         (&preview["first"][0]["surname"], &preview["deleted"]["0002"]),
@@ -87,7 +87,7 @@ fn user_import_previews_removals(files: &Files<'_>) {
 }
 
 /// Imports a Microsoft Entra file whose users log in here without their domain.
-fn hardware_tokens_come_with_their_users(files: &Files<'_>) {
+fn token_import_assigns_owners(files: &Files<'_>) {
     files.operator.run_ok(&["realm", "set", "office", "--resolver", "staff"]);
     let text = format!(
         "upn,serial number,secret key,time interval,manufacturer,model\n\

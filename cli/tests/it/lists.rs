@@ -86,13 +86,13 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     // Resets the peak to the current memory use (proc(5)).
     std::fs::write(format!("/proc/{pid}/clear_refs"), "5").unwrap();
     let before = peak_kib(pid);
-    let listed = AtomicBool::new(false);
+    let lists_done = AtomicBool::new(false);
     let (replies, logins) = std::thread::scope(|scope| {
         let lists: Vec<_> =
             (0..10).map(|_| scope.spawn(|| send_request(http, "GET /admin/show", key))).collect();
         let logins = scope.spawn(|| {
             let mut count = 0;
-            while count == 0 || !listed.load(Ordering::Relaxed) {
+            while count == 0 || !lists_done.load(Ordering::Relaxed) {
                 let reply = send_request(http, "GET /validate/check_s?serial=PW&pass=geheim", "");
                 assert!(reply.head.starts_with("HTTP/1.1 200"), "{}", reply.head);
                 assert!(reply.end.contains("\"value\": true"), "{}", reply.end);
@@ -101,7 +101,7 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
             count
         });
         let replies: Vec<Reply> = lists.into_iter().map(|list| list.join().unwrap()).collect();
-        listed.store(true, Ordering::Relaxed);
+        lists_done.store(true, Ordering::Relaxed);
         (replies, logins.join().unwrap())
     });
     let growth = peak_kib(pid).saturating_sub(before);

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::dev::{Dev, PASSWORD, cluster_file, is_ready, json};
 use crate::support::{WAIT_LIMIT, tessera};
 
-const ID: &str = "gateway-7.42";
+const REQUEST_ID: &str = "gateway-7.42";
 const UNRESPONSIVE: &str = "server is unresponsive";
 /// Long enough for a server to count as unresponsive, and much shorter than the node's timeout.
 const RESPONSE_DELAY: Duration = Duration::from_millis(1300);
@@ -42,13 +42,16 @@ fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
     }
     while started.elapsed() < WAIT_LIMIT && !fs::read_to_string(log).unwrap().contains(UNRESPONSIVE) {
         let mut node = TcpStream::connect(format!("127.0.0.1:{http}")).unwrap();
-        write!(node, "GET /validate/check?serial=FAR&pass=1123456 HTTP/1.0\r\nX-Request-Id: {ID}\r\n\r\n")
-            .unwrap();
+        write!(
+            node,
+            "GET /validate/check?serial=FAR&pass=1123456 HTTP/1.0\r\nX-Request-Id: {REQUEST_ID}\r\n\r\n"
+        )
+        .unwrap();
         node.read_to_end(&mut Vec::new()).unwrap();
     }
     let lines = fs::read_to_string(log).unwrap();
     ["request answered", UNRESPONSIVE].map(|text| {
-        let line = lines.lines().find(|line| line.contains(ID) && line.contains(text));
+        let line = lines.lines().find(|line| line.contains(REQUEST_ID) && line.contains(text));
         line.unwrap_or_else(|| panic!("{lines}")).to_owned()
     })
 }
@@ -72,9 +75,9 @@ fn log_lines_include_the_request_id_in_both_formats() {
 
     let [answered, unresponsive] =
         lines(config, &http, "json", &log).map(|line| line.parse::<Value>().unwrap());
-    let span = json!({"endpoint": "/validate/check", "request.id": ID, "name": "request"});
+    let span = json!({"endpoint": "/validate/check", "request.id": REQUEST_ID, "name": "request"});
     assert_eq!((&answered["span"], &unresponsive["span"], &answered["status"]), (&span, &span, &json!(200)));
-    let span = format!(r#"request{{request.id={ID} endpoint="/validate/check"}}: "#);
+    let span = format!(r#"request{{request.id={REQUEST_ID} endpoint="/validate/check"}}: "#);
     for (line, level) in lines(config, &http, "text", &log).iter().zip(["DEBUG", "WARN"]) {
         assert!(line.contains(&format!("{level} {span}tessera_")), "{line}");
     }

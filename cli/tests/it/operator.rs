@@ -11,7 +11,7 @@ use crate::support::{TIMEOUT, stderr, stdout, tessera};
 
 /// Runs a command on a pseudo-terminal and answers each prompt (`^C` sends Ctrl-C). Prints the terminal's
 /// output, and `NO ECHO` if echo was left disabled.
-const TERMINAL: &str = r"
+const PTY_SCRIPT: &str = r"
 import os, pty, sys, termios
 answers = sys.argv[1].split('|')
 child, terminal = pty.fork()
@@ -48,7 +48,7 @@ impl Operator<'_> {
         let program = tessera(arguments);
         let mut python = Command::new("python3");
         python
-            .args(["-c", TERMINAL, answers])
+            .args(["-c", PTY_SCRIPT, answers])
             .arg(program.get_program())
             .args(program.get_args())
             .arg(TIMEOUT);

@@ -183,8 +183,8 @@ async fn logins_do_not_wait_for_unrelated_servers() {
     assert!(!gina.is_finished(), "the logins waited for the mail server");
     drop((mail_server, connection));
     assert_eq!(gina.await.unwrap()["result"]["value"], false);
-    while let Some(ended) = others.join_next().await {
-        ended.unwrap();
+    while let Some(result) = others.join_next().await {
+        result.unwrap();
     }
     assert!(dead.was_contacted());
     env.cluster.stop();

@@ -12,23 +12,23 @@ use crate::support::{stderr, stdout};
 #[test]
 fn partial_results_are_reported() {
     let temp = tempfile::tempdir().unwrap();
-    let env = with_three_realms(temp.path());
-    searches_without_owners(&env, temp.path());
-    sees_one_realm(&env, temp.path());
+    let env = start_with_realms(temp.path());
+    reports_failed_owner_search(&env, temp.path());
+    reports_hidden_tokens(&env, temp.path());
 }
 
 #[test]
 #[ignore = "servers: needs python3"]
 fn a_prompt_does_not_count_hidden_tokens() {
     let temp = tempfile::tempdir().unwrap();
-    let env = with_three_realms(temp.path());
-    sees_one_realm(&env, temp.path());
+    let env = start_with_realms(temp.path());
+    reports_hidden_tokens(&env, temp.path());
     let eve = Operator { home: &temp.path().join("eve"), url: &env.urls[0] };
     let (_, output) = eve.run_on_terminal(&["realm", "delete", "shop"], "n");
     assert!(output.contains("Delete realm shop? [y/N] "), "{output}");
 }
 
-fn with_three_realms(temp: &Path) -> DevCluster {
+fn start_with_realms(temp: &Path) -> DevCluster {
     let env = DevCluster::start(temp, "cluster", 1);
     let file = temp.join("users.csv");
     std::fs::write(&file, "alice,1,Smith,Alice,,,,x\nbob,2,Jones,Bob,,,,x\n").unwrap();
@@ -47,7 +47,7 @@ fn with_three_realms(temp: &Path) -> DevCluster {
 }
 
 /// Starts a proxy to a node that fails any token search by partial owner login.
-fn without_owners(node: &str) -> String {
+fn start_failing_proxy(node: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let node = node.trim_start_matches("http://").to_owned();
@@ -77,38 +77,38 @@ fn forward(mut client: TcpStream, mut server: TcpStream) {
     let _ = server.shutdown(Shutdown::Both);
 }
 
-fn searches_without_owners(env: &DevCluster, home: &Path) {
-    let url = without_owners(&env.urls[0]);
-    let prompt_for = |arguments: &[&str]| {
+fn reports_failed_owner_search(env: &DevCluster, home: &Path) {
+    let url = start_failing_proxy(&env.urls[0]);
+    let run_cli = |arguments: &[&str]| {
         let connection = ["--url", &url, "--user", "admin", "--password", PASSWORD];
         let output = run(&[arguments, &connection].concat(), home);
         (output.status.code(), stdout(&output), stderr(&output))
     };
-    let (code, listed, messages) = prompt_for(&["token", "list", "--filter", "spare"]);
-    assert_eq!((code, listed.lines().count()), (Some(0), 4), "{listed}{messages}");
+    let (code, listing, messages) = run_cli(&["token", "list", "--filter", "spare"]);
+    assert_eq!((code, listing.lines().count()), (Some(0), 4), "{listing}{messages}");
     assert!(messages.starts_with("Owner logins were not searched: "), "{messages}");
-    let (code, _, messages) = prompt_for(&["token", "disable", "--filter", "spare", "--yes"]);
+    let (code, _, messages) = run_cli(&["token", "disable", "--filter", "spare", "--yes"]);
     assert_eq!(code, Some(3), "{messages}");
     let expected = "tessera: nothing was changed: failed to search owner logins for 'spare': ";
     assert!(messages.starts_with(expected), "{messages}");
     assert!(!env.run_ok(&["token", "list"]).contains(" no "), "a token was disabled");
 }
 
-fn sees_one_realm(env: &DevCluster, temp: &Path) {
+fn reports_hidden_tokens(env: &DevCluster, temp: &Path) {
     env.run_ok(&["admin", "add", "eve", "--new-password", PASSWORD]);
     let (home, url) = (temp.join("eve"), env.urls[0].as_str());
     let eve = Operator { home: &home, url };
     assert_eq!(eve.run_script(&["login", "--user", "eve", "--password", PASSWORD]).0, Some(0));
     let list = ["user", "list", "--realm", "office", "--without-token"];
-    let (_, listed, messages) = eve.run_script(&list);
-    assert!(listed.lines().count() == 1 && messages.is_empty(), "{listed}{messages}");
+    let (_, listing, messages) = eve.run_script(&list);
+    assert!(listing.lines().count() == 1 && messages.is_empty(), "{listing}{messages}");
     for (name, administrator, realm, action) in
         [("root", "admin", "*", "*"), ("office", "eve", "office", "enable, userlist")]
     {
         let policy = ["policy", "set", name, "--scope", "admin", "--admin", administrator];
         env.run_ok(&[&policy[..], &["--realm", realm, "--action", action]].concat());
     }
-    let (_, listed, messages) = eve.run_script(&list);
-    assert!(listed.contains("bob") && !listed.contains("alice"), "{listed}{messages}");
+    let (_, listing, messages) = eve.run_script(&list);
+    assert!(listing.contains("bob") && !listing.contains("alice"), "{listing}{messages}");
     assert_eq!(messages, "This list includes users whose tokens you are not allowed to see.\n");
 }

@@ -70,12 +70,12 @@ impl Fixture {
         self.policy_for("P", scope, action, &[]).await;
     }
 
-    async fn policy_for(&mut self, name: &str, scope: &str, action: &str, more: &[(&str, &str)]) {
+    async fn policy_for(&mut self, name: &str, scope: &str, action: &str, extra: &[(&str, &str)]) {
         self.policy_node = (self.policy_node + 1) % self.clients.len();
         let mut form = vec![("name", name), ("scope", scope), ("action", action), ("realm", "*")];
-        form.retain(|(field, _)| more.iter().all(|(other, _)| other != field));
-        form.extend(more);
-        if !more.iter().any(|(field, _)| *field == "user") {
+        form.retain(|(field, _)| extra.iter().all(|(other, _)| other != field));
+        form.extend(extra);
+        if !extra.iter().any(|(field, _)| *field == "user") {
             form.push(("user", "*"));
         }
         self.post(self.policy_node, "/system/setPolicy", &form)
@@ -88,7 +88,7 @@ impl Fixture {
     }
 
     /// Calls `/validate/check` on a different node from the one where the last policy was set.
-    pub(crate) async fn ask(&self, form: &[(&str, &str)]) -> Value {
+    pub(crate) async fn validate(&self, form: &[(&str, &str)]) -> Value {
         let node = (self.policy_node + 1) % self.clients.len();
         self.post(node, "/validate/check", form).await.unwrap_or_else(|error| panic!("{form:?}: {error}"))
     }
@@ -103,19 +103,19 @@ impl Fixture {
         &self,
         user: &str,
         pass: &str,
-        more: &[(&str, &str)],
+        extra: &[(&str, &str)],
         accepted: bool,
     ) -> impl Future<Output = ()> {
         let caller = std::panic::Location::caller();
         async move {
-            let form = [&[("user", user), ("pass", pass)], more].concat();
-            let reply = self.ask(&form).await;
+            let form = [&[("user", user), ("pass", pass)], extra].concat();
+            let reply = self.validate(&form).await;
             assert_eq!(reply["result"]["value"], accepted, "{caller}: {form:?}: {reply}");
         }
     }
 
     /// Whether a token is active, and its fail counter, as seen by one node.
-    async fn state_of(&self, serial: &str, node: usize) -> (Value, Value) {
+    async fn token_state(&self, serial: &str, node: usize) -> (Value, Value) {
         let response =
             self.clients[node].call(Method::Get, "/admin/show", &[("serial", serial)]).await.unwrap();
         let row = &response["result"]["value"]["data"][0];
@@ -123,7 +123,7 @@ impl Fixture {
     }
 
     pub(crate) async fn fail_count(&self, serial: &str) -> Value {
-        self.state_of(serial, 0).await.1
+        self.token_state(serial, 0).await.1
     }
 }
 
@@ -139,9 +139,9 @@ async fn a_policy_set_on_one_node_applies_on_the_others() {
     passthru_and_pass_on_no_token(&mut env).await;
     authorization(&mut env).await;
     callbacks(&mut env).await;
-    exceed(&mut env).await;
+    usage_limit_exceeded(&mut env).await;
     enrollment(&mut env).await;
-    rights(&mut env).await;
+    admin_permissions(&mut env).await;
     env.cluster.stop();
 }
 
@@ -166,7 +166,7 @@ async fn otppin(env: &mut Fixture) {
 async fn challenge_response(env: &mut Fixture) {
     env.reenroll("H1", SEED, "hans").await;
     env.policy("authentication", "challenge_response=HMAC TOTP PW").await;
-    let reply = env.ask(&[("user", "hans"), ("pass", "1234")]).await;
+    let reply = env.validate(&[("user", "hans"), ("pass", "1234")]).await;
     assert_eq!(
         (&reply["result"]["value"], &reply["detail"]["linotp_tokenserial"]),
         (&json!(false), &json!("H1"))
@@ -182,7 +182,7 @@ async fn challenge_response(env: &mut Fixture) {
     env.check_with("hans", OTPS[1], &[("transactionid", &id)], false).await;
     env.check("hans", &pin(OTPS[1]), true).await;
     env.policy("authentication", "challenge_response=totp").await;
-    let reply = env.ask(&[("user", "hans"), ("pass", "1234")]).await;
+    let reply = env.validate(&[("user", "hans"), ("pass", "1234")]).await;
     assert!(reply["detail"]["transactionid"].is_null(), "{reply}");
     env.delete_policy("P").await;
 }
@@ -207,16 +207,16 @@ async fn passthru_and_pass_on_no_token(env: &mut Fixture) {
 
 async fn authorization(env: &mut Fixture) {
     env.reenroll("H1", SEED, "hans").await;
-    let only = [("user", "hans"), ("client", "192.168.17.15")];
-    env.policy_for("P", "authorization", "authorize", &only).await;
+    let conditions = [("user", "hans"), ("client", "192.168.17.15")];
+    env.policy_for("P", "authorization", "authorize", &conditions).await;
     env.check_with("hans", &pin(OTPS[0]), &[("client", "192.168.17.16")], false).await;
     env.check_with("hans", &pin(OTPS[0]), &[("client", "192.168.17.15")], true).await;
     env.policy("authorization", "tokentype=totp, detail_on_fail").await;
-    let reply = env.ask(&[("user", "hans"), ("pass", &pin(OTPS[1]))]).await;
+    let reply = env.validate(&[("user", "hans"), ("pass", &pin(OTPS[1]))]).await;
     assert_eq!(reply["result"]["value"], false);
     assert!(reply["detail"]["error"].as_str().unwrap().contains("authorization/tokentype"), "{reply}");
     env.policy("authorization", "tokentype=hmac, serial=^H, detail_on_success").await;
-    let reply = env.ask(&[("user", "hans"), ("pass", &pin(OTPS[2]))]).await;
+    let reply = env.validate(&[("user", "hans"), ("pass", &pin(OTPS[2]))]).await;
     let detail = &reply["detail"];
     assert_eq!((&detail["serial"], &detail["realm"]), (&json!("H1"), &json!("r1")), "{reply}");
     env.delete_policy("P").await;
@@ -234,14 +234,14 @@ async fn callbacks(env: &mut Fixture) {
     env.delete_policy("P").await;
 }
 
-async fn exceed(env: &mut Fixture) {
+async fn usage_limit_exceeded(env: &mut Fixture) {
     env.reenroll("H1", SEED, "hans").await;
     env.policy("authentication", "disable_on_authentication_exceed").await;
     env.post(0, "/admin/set", &[("serial", "H1"), ("countAuthSuccessMax", "1")]).await.unwrap();
     env.check("hans", &pin(OTPS[0]), true).await;
     env.check("hans", &pin(OTPS[1]), false).await;
     for node in 0..env.clients.len() {
-        assert_eq!(env.state_of("H1", node).await, (json!(false), json!(1)));
+        assert_eq!(env.token_state("H1", node).await, (json!(false), json!(1)));
     }
     env.policy("authentication", "delete_on_authentication_exceed").await;
     env.post(0, "/admin/enable", &[("serial", "H1")]).await.unwrap();
@@ -263,11 +263,11 @@ async fn a_token_is_disabled_only_once_across_a_leader_change() {
     let follower = status.nodes.iter().find(|node| node.role != "leader").unwrap().id.parse().unwrap();
     env.clients[0].cluster_transfer(follower).await.unwrap();
     for node in 0..env.clients.len() {
-        assert_eq!(env.state_of("H1", node).await, (json!(false), json!(1)));
+        assert_eq!(env.token_state("H1", node).await, (json!(false), json!(1)));
         env.policy_node = node;
         env.check("hans", &pin(OTPS[1]), false).await;
     }
-    assert_eq!(env.state_of("H1", 0).await, (json!(false), json!(1)));
+    assert_eq!(env.token_state("H1", 0).await, (json!(false), json!(1)));
     env.cluster.stop();
 }
 
@@ -303,7 +303,7 @@ async fn enrollment(env: &mut Fixture) {
 }
 
 /// Permissions set on one node apply on the others immediately.
-async fn rights(env: &mut Fixture) {
+async fn admin_permissions(env: &mut Fixture) {
     env.policy_for("A", "admin", "show, enable", &[("user", "admin"), ("realm", "r1")]).await;
     for node in 0..env.clients.len() {
         let refused = env.post(node, "/admin/disable", &[("serial", "H1")]).await.unwrap_err();
@@ -332,7 +332,7 @@ async fn upstream_servers_check_forwarded_logins_and_remote_tokens() {
 
     let mut second = second;
     second.policy("authentication", "challenge_response=*").await;
-    let reply = env.ask(&[("user", "hans"), ("pass", "1234")]).await;
+    let reply = env.validate(&[("user", "hans"), ("pass", "1234")]).await;
     assert_eq!(
         (&reply["result"]["value"], &reply["detail"]["linotp_tokenserial"]),
         (&json!(false), &json!("H1"))
@@ -349,10 +349,10 @@ async fn upstream_servers_check_forwarded_logins_and_remote_tokens() {
 
     // Logins fail while the server is down, unless another server is listed.
     let closed_port = ClosedPort::new();
-    let gone = format!("{}/validate/check", closed_port.url());
-    env.policy("authentication", &format!("forward_server={gone}")).await;
+    let dead_url = format!("{}/validate/check", closed_port.url());
+    env.policy("authentication", &format!("forward_server={dead_url}")).await;
     env.check("hans", &pin(OTPS[1]), false).await;
-    env.policy("authentication", &format!("forward_server={gone} {url}/validate/check")).await;
+    env.policy("authentication", &format!("forward_server={dead_url} {url}/validate/check")).await;
     env.check("hans", &pin(SECOND_OTPS[2]), true).await;
     remote_tokens(&mut env, &mut second).await;
     env.cluster.stop();

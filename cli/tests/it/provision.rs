@@ -18,7 +18,7 @@ fn run_as_admin(closed_port: &ClosedPort, arguments: &[&str]) -> Output {
 }
 
 /// Sets up a machine whose data directory belongs to node 3 of a cluster.
-fn machine(directory: &Path) {
+fn set_up_machine(directory: &Path) {
     let path = |name: &str| directory.join(name).to_str().unwrap().to_owned();
     assert!(run(&["key", "new", &path("cluster.key")]).status.success());
     let ca =
@@ -39,7 +39,7 @@ fn machine(directory: &Path) {
 #[test]
 fn a_removed_node_discards_its_identity_without_the_cluster() {
     let (closed_port, directory) = (ClosedPort::new(), tempfile::tempdir().unwrap());
-    machine(directory.path());
+    set_up_machine(directory.path());
     let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
     let (config, ca_key) = (path("node.toml"), path("ca-key.pem"));
     let provision = ["cluster", "provision", "--config", &config, "--ca-key", &ca_key, "--wait", "1"];
@@ -48,9 +48,9 @@ fn a_removed_node_discards_its_identity_without_the_cluster() {
 
     // The marker file that the server writes when it is removed.
     std::fs::write(directory.path().join("data/removed"), "").unwrap();
-    let again = run_as_admin(&closed_port, &provision);
-    assert!(stderr(&again).contains("node 3 was removed from the cluster"), "{}", stderr(&again));
-    assert!(stderr(&again).contains("no cluster found"), "must try to rejoin: {}", stderr(&again));
+    let rerun = run_as_admin(&closed_port, &provision);
+    assert!(stderr(&rerun).contains("node 3 was removed from the cluster"), "{}", stderr(&rerun));
+    assert!(stderr(&rerun).contains("no cluster found"), "must try to rejoin: {}", stderr(&rerun));
     assert!(
         directory.path().join("data.removed/identity").exists() && !directory.path().join("data").exists()
     );
@@ -65,7 +65,7 @@ fn shrinking_a_stopped_cluster_fails_only_if_members_are_dropped() {
     let with_file = [shrink.as_slice(), &["--until-now", file]].concat();
     let unknown = run_as_admin(&closed_port, &shrink);
     assert_eq!(unknown.status.code(), Some(3), "{}", stdout(&unknown));
-    for (join, left) in [
+    for (join, error) in [
         (None, None),
         (Some(r#"["otp1:7580", "otp2:7580"]"#), None),
         (Some(r#"["otp1:7580"]"#), None),
@@ -76,8 +76,8 @@ fn shrinking_a_stopped_cluster_fails_only_if_members_are_dropped() {
         }
         let output = run_as_admin(&closed_port, &with_file);
         let text = stdout(&output) + &stderr(&output);
-        assert_eq!(output.status.code(), Some(if left.is_some() { 3 } else { 0 }), "{join:?}: {text}");
-        assert!(text.replace('\n', " ").contains(left.unwrap_or("no nodes removed")), "{join:?}: {text}");
+        assert_eq!(output.status.code(), Some(if error.is_some() { 3 } else { 0 }), "{join:?}: {text}");
+        assert!(text.replace('\n', " ").contains(error.unwrap_or("no nodes removed")), "{join:?}: {text}");
     }
 }
 

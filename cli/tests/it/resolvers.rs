@@ -25,15 +25,15 @@ fn a_database_and_a_directory_are_added_at_a_terminal() {
     let home = &temp.path().join("person");
     let operator = Operator { home, url: &env.urls[0] };
     operator.log_in();
-    let answered = |answers: &str, more: &[&str]| {
-        let (code, output) = operator.run_on_terminal(&[&["resolver", "add"], more].concat(), answers);
+    let add_resolver = |answers: &str, args: &[&str]| {
+        let (code, output) = operator.run_on_terminal(&[&["resolver", "add"], args].concat(), answers);
         assert_eq!(code, Some(0), "{output}");
         output
     };
     let file = temp.path().join("people.db").display().to_string();
     let created = Command::new("python3").args(["-c", DATABASE, &file]).output().unwrap();
     assert!(created.status.success(), "{}", stderr(&created));
-    let output = answered(&format!("sql|people|sqlite|{file}|people"), &[]);
+    let output = add_resolver(&format!("sql|people|sqlite|{file}|people"), &[]);
     assert!(output.contains("resolver people works: 1 user, but the table people has no column"), "{output}");
     json(&["realm", "set", "people", "--resolver", "people", "--json"], home);
     let users = json(&["user", "list", "--realm", "people", "--json"], home);
@@ -42,7 +42,7 @@ fn a_database_and_a_directory_are_added_at_a_terminal() {
     // Adding an LDAP resolver with `--no-test` does not contact the server.
     let closed_port = ClosedPort::new();
     let answers = format!("ldap|corp|ldap://{}|dc=x|cn=otp|geheim", closed_port.address);
-    let output = answered(&answers, &["--no-test"]);
+    let output = add_resolver(&answers, &["--no-test"]);
     assert!(output.contains("resolver corp set") && !output.contains("geheim"), "{output}");
     let stored = json(&["resolver", "show", "corp", "--json"], home);
     assert_eq!(stored["parameters"]["BINDDN"], "cn=otp", "{stored}");

@@ -20,14 +20,14 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
     for url in [live, test] {
         Operator { home: &home, url }.log_in();
     }
-    let nodes = |more: &[&str]| {
-        let output = run(&[&["cluster", "status", "--json"], more].concat(), &home);
+    let nodes = |args: &[&str]| {
+        let output = run(&[&["cluster", "status", "--json"], args].concat(), &home);
         let status: Value = serde_json::from_str(&stdout(&output)).unwrap_or_default();
         status["nodes"].as_array().map_or(0, Vec::len)
     };
     assert_eq!((nodes(&[]), nodes(&["--url", live]), nodes(&["--url", other_node])), (1, 2, 2));
-    let listed = stdout(&run(&["login", "--list"], &home));
-    let rows: Vec<Vec<&str>> = listed.lines().skip(1).map(|row| row.split_whitespace().collect()).collect();
+    let listing = stdout(&run(&["login", "--list"], &home));
+    let rows: Vec<Vec<&str>> = listing.lines().skip(1).map(|row| row.split_whitespace().collect()).collect();
     assert_eq!(rows, [vec![test.as_str(), "admin", "yes"], vec![live, "admin"]]);
 
     assert_eq!(run(&["login", "--use", other_node], &home).status.code(), Some(0));
@@ -35,9 +35,9 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
     assert_eq!(run(&["login", "--use", "https://nowhere.example"], &home).status.code(), Some(4));
 
     assert_eq!(run(&["logout"], &home).status.code(), Some(0));
-    let lost = run(&["token", "list"], &home);
-    assert_eq!(lost.status.code(), Some(2));
-    assert!(stderr(&lost).contains(&format!("you have sessions at {test}; ")), "{}", stderr(&lost));
+    let result = run(&["token", "list"], &home);
+    assert_eq!(result.status.code(), Some(2));
+    assert!(stderr(&result).contains(&format!("you have sessions at {test}; ")), "{}", stderr(&result));
     // The only session is ended regardless of TESSERA_URL.
     let logout = tessera(&["logout"]).env("XDG_STATE_HOME", &home).env("TESSERA_URL", live).output().unwrap();
     assert_eq!(logout.status.code(), Some(0), "{}", stderr(&logout));
@@ -129,18 +129,18 @@ fn ca_certificates_are_saved_at_login_and_can_be_overridden() {
     wait_until("a login with TESSERA_CA", || with_ca(&login, &ca).status.success());
     let status = ["cluster", "status", "--url", &url];
     assert!(run(&status, &home).status.success(), "the login must save the CA");
-    assert_public(&[&status[..], &["--ca", ""]].concat(), &home);
+    assert_untrusted(&[&status[..], &["--ca", ""]].concat(), &home);
     // An empty variable counts as unset.
     assert!(with_ca(&status[..2], "").status.success());
     // The login saved the CA certificates, and `--ca ''` overrides them.
     let read_session_file = || std::fs::read_to_string(home.join("tessera/session.json")).unwrap();
     assert!(read_session_file().contains("BEGIN CERTIFICATE"));
-    assert_public(&[&login[..], &["--url", &url, "--ca", ""]].concat(), &home);
+    assert_untrusted(&[&login[..], &["--url", &url, "--ca", ""]].concat(), &home);
 }
 
 /// Asserts that the command trusts only public CAs, and therefore rejects the certificate.
 #[track_caller]
-fn assert_public(arguments: &[&str], home: &Path) {
+fn assert_untrusted(arguments: &[&str], home: &Path) {
     let output = run(arguments, home);
     assert_eq!(output.status.code(), Some(3), "{}", stderr(&output));
     assert!(stderr(&output).contains("--ca FILE"), "{}", stderr(&output));

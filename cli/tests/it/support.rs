@@ -25,14 +25,14 @@ pub(crate) fn tessera(arguments: &[&str]) -> Command {
 /// reserves the port without listening on it.
 pub(crate) struct ClosedPort {
     pub(crate) address: String,
-    _ends: (TcpListener, TcpStream),
+    _sockets: (TcpListener, TcpStream),
 }
 
 impl ClosedPort {
     pub(crate) fn new() -> Self {
-        let far = TcpListener::bind("127.0.0.1:0").unwrap();
-        let near = TcpStream::connect(far.local_addr().unwrap()).unwrap();
-        Self { address: near.local_addr().unwrap().to_string(), _ends: (far, near) }
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let stream = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        Self { address: stream.local_addr().unwrap().to_string(), _sockets: (listener, stream) }
     }
 
     pub(crate) fn url(&self) -> String {

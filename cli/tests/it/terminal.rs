@@ -16,14 +16,14 @@ fn scripts_find_and_change_tokens_without_prompts() {
     let home = temp.path().join("person");
     let operator = Operator { home: &home, url: &env.urls[0] };
     saves_the_ca_with_the_session(&operator, temp.path());
-    fill(&operator, temp.path());
+    populate(&operator, temp.path());
     finds_the_tokens_of_an_owner(&operator);
     finds_owners_across_realms(&operator);
     gets_empty_lists_for_missing_objects(&operator);
-    finds_rows_by_the_time_they_show(&operator);
-    enrolls_a_serial_again(&operator);
+    finds_audit_rows_by_displayed_time(&operator);
+    reenrolls_a_serial(&operator);
     removes_without_a_prompt(&operator);
-    assigns_a_list(&operator, temp.path());
+    assigns_from_csv(&operator, temp.path());
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn terminals_get_prompts_and_compact_output() {
     let (code, output) = operator.run_on_terminal(&["login"], &format!("admin|{PASSWORD}"));
     assert_eq!(code, Some(0), "{output}");
     assert!(output.contains("Password for admin: ") && !output.contains(PASSWORD), "{output}");
-    fill(&operator, temp.path());
+    populate(&operator, temp.path());
     gets_errors_for_missing_objects(&operator);
     gets_the_short_form(&operator);
     enrolls_a_phone(&operator);
@@ -60,7 +60,7 @@ fn saves_the_ca_with_the_session(operator: &Operator<'_>, temp: &Path) {
 }
 
 /// Creates alice in the default realm `office`, and another alice with three tokens in `shop`.
-fn fill(operator: &Operator<'_>, temp: &Path) {
+fn populate(operator: &Operator<'_>, temp: &Path) {
     let file = temp.join("users.csv");
     std::fs::write(&file, "alice,1,Smith,Alice,a@example.com,,,x\nbob,2,Jones,Bob,b@example.com,,,x\n")
         .unwrap();
@@ -93,8 +93,8 @@ fn finds_the_tokens_of_an_owner(operator: &Operator<'_>) {
     assert_eq!(operator.serials(&["--filter", "ALI"]), ["O1", "S1", "S2", "S3"]);
     assert_eq!(operator.serials(&["--filter", "alice", "--page", "2", "--page-size", "3"]), ["S3"]);
     assert_eq!(operator.run_ok(&["token", "disable", "--filter", "bob", "--dry-run"]), "B1\n");
-    for elsewhere in ["staff", "resolver"] {
-        assert_eq!(operator.serials(&["--filter", elsewhere]), Vec::<String>::new(), "{elsewhere}");
+    for term in ["staff", "resolver"] {
+        assert_eq!(operator.serials(&["--filter", term]), Vec::<String>::new(), "{term}");
     }
 }
 
@@ -149,18 +149,18 @@ fn gets_errors_for_missing_objects(operator: &Operator<'_>) {
 /// Terminals get the short form, while scripts get the full, stable output.
 fn gets_the_short_form(operator: &Operator<'_>) {
     for arguments in [&["realm", "list"][..], &["user", "list"]] {
-        let (read, (_, output)) = (operator.run_ok(arguments), operator.run_on_terminal(arguments, ""));
-        assert!(read.contains("useridresolver.") && read.contains(".staff"), "{read}");
+        let (piped, (_, output)) = (operator.run_ok(arguments), operator.run_on_terminal(arguments, ""));
+        assert!(piped.contains("useridresolver.") && piped.contains(".staff"), "{piped}");
         assert!(output.contains("staff") && !output.contains("useridresolver"), "{output}");
     }
     operator.run_ok(&["token", "limit", "O1", "--until", "2036-12-31"]);
-    let (read, (_, output)) =
+    let (piped, (_, output)) =
         (operator.run_ok(&["token", "show", "O1"]), operator.run_on_terminal(&["token", "show", "O1"], ""));
-    assert!(read.contains("31/12/36 23:59") && read.contains(" GMT"), "{read}");
+    assert!(piped.contains("31/12/36 23:59") && piped.contains(" GMT"), "{piped}");
     assert!(output.contains("2036-12-31 23:59") && !output.contains(" GMT"), "{output}");
-    let (read, (_, output)) =
+    let (piped, (_, output)) =
         (operator.run_ok(&["cluster", "status"]), operator.run_on_terminal(&["cluster", "status"], ""));
-    assert!(read.contains("APPLIED") && !output.contains("APPLIED"), "{read}{output}");
+    assert!(piped.contains("APPLIED") && !output.contains("APPLIED"), "{piped}{output}");
     assert!(output.contains("REACHABLE") && output.contains("leader"), "{output}");
     let (_, output) = operator.run_on_terminal(&["audit", "search", "--action", "admin/init", "-n", "1"], "");
     let head: Vec<&str> =
@@ -172,14 +172,14 @@ fn gets_the_short_form(operator: &Operator<'_>) {
     );
 }
 
-fn finds_rows_by_the_time_they_show(operator: &Operator<'_>) {
+fn finds_audit_rows_by_displayed_time(operator: &Operator<'_>) {
     let search = ["audit", "search", "--action", "admin/init", "-n", "1"];
     let table = operator.run_ok(&search);
     let row: Vec<&str> = table.lines().nth(1).unwrap().split_whitespace().collect();
     let found = operator.run_ok(&[&search[..], &["--at", &format!("{} {}", row[1], row[2])]].concat());
     assert_eq!(found.lines().nth(1), table.lines().nth(1));
-    let nonsense = run(&["audit", "search", "--at", "last week", "--url", operator.url], operator.home);
-    assert_eq!(nonsense.status.code(), Some(2));
+    let invalid = run(&["audit", "search", "--at", "last week", "--url", operator.url], operator.home);
+    assert_eq!(invalid.status.code(), Some(2));
 }
 
 fn enrolls_a_phone(operator: &Operator<'_>) {
@@ -192,15 +192,15 @@ fn enrolls_a_phone(operator: &Operator<'_>) {
     assert!(output.contains("\u{1b}[30;107m    █▀▀▀▀▀█ "), "{output}");
 }
 
-fn enrolls_a_serial_again(operator: &Operator<'_>) {
+fn reenrolls_a_serial(operator: &Operator<'_>) {
     operator.run_ok(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"]);
-    let again =
+    let init =
         |arguments: &[&str]| operator.run_script(&[&["token", "init", "--type"], arguments].concat()).0;
-    assert_eq!(again(&["totp", "--serial", "PHONE"]), Some(2), "a new seed requires --genkey");
+    assert_eq!(init(&["totp", "--serial", "PHONE"]), Some(2), "a new seed requires --genkey");
     // The second step of a rollout: the server checks the code.
     let app = ["ocra2", "--serial", "APP"];
-    assert_eq!(again(&[&app[..], &["--genkey", "--shared-secret"]].concat()), Some(0));
-    assert_eq!(again(&[&app[..], &["--param", "activationcode=wrong"]].concat()), Some(1));
+    assert_eq!(init(&[&app[..], &["--genkey", "--shared-secret"]].concat()), Some(0));
+    assert_eq!(init(&[&app[..], &["--param", "activationcode=wrong"]].concat()), Some(1));
 }
 
 fn confirms_removals(operator: &Operator<'_>) {
@@ -233,7 +233,7 @@ fn removes_without_a_prompt(operator: &Operator<'_>) {
     assert_eq!(operator.run_ok(&["realm", "delete", "shop"]), "realm shop deleted\n");
 }
 
-fn assigns_a_list(operator: &Operator<'_>, temp: &Path) {
+fn assigns_from_csv(operator: &Operator<'_>, temp: &Path) {
     for serial in ["L1", "L2"] {
         operator.run_ok(&["token", "init", "--serial", serial]);
     }
@@ -247,8 +247,8 @@ fn assigns_a_list(operator: &Operator<'_>, temp: &Path) {
     assert_eq!((output.status.code(), stdout(&output).as_str()), (Some(1), "1 token assigned\n"));
     let failed = "L3: the server reported error 1102: ";
     assert!(stderr(&output).contains(failed) && !stderr(&output).contains("ERR"), "{}", stderr(&output));
-    let printed: Value =
+    let report: Value =
         serde_json::from_str(&operator.run_script(&[&assign[..], &["--json"]].concat()).1).unwrap();
-    let reason = printed["failed"][0]["reason"].as_str().unwrap();
+    let reason = report["failed"][0]["reason"].as_str().unwrap();
     assert!(reason.starts_with("the server reported error 1102: ERR1102: "), "{reason}");
 }

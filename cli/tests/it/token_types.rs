@@ -13,8 +13,8 @@ use tessera_core::time::{DateTime, UnixMillis};
 
 use crate::dev::{PASSWORD, json};
 use crate::dev_cluster::{DevCluster, SEED};
+use crate::mock_yubico;
 use crate::support::WAIT_LIMIT;
-use crate::yubico;
 
 /// RFC 4226 appendix D.
 const HOTP: [&str; 10] =
@@ -68,9 +68,9 @@ struct Device {
     next: Box<dyn FnMut() -> Response>,
     wrong: &'static str,
     /// True for password tokens, which have no replay protection.
-    repeats: bool,
+    allows_replay: bool,
     /// The value used for the last login, and the transaction it answered.
-    used: Option<(Response, Option<String>)>,
+    last_login: Option<(Response, Option<String>)>,
 }
 
 fn seconds() -> u64 {
@@ -110,7 +110,7 @@ fn device(
     next: Box<dyn FnMut() -> Response>,
     wrong: &'static str,
 ) -> Device {
-    Device { serial, init, next, wrong, repeats: false, used: None }
+    Device { serial, init, next, wrong, allows_replay: false, last_login: None }
 }
 
 fn devices() -> Vec<Device> {
@@ -123,7 +123,7 @@ fn devices() -> Vec<Device> {
     let hotp = || from_list(HOTP.map(Response::from));
     let yubikey = YUBIKEY.map(|otp| Response::from(format!("ecebeeejedecebeg{otp}").as_str()));
     let ocra = OCRA.map(|(question, value)| Response { question: Some(question), ..Response::from(value) });
-    let repeating = |device: Device| Device { repeats: true, ..device };
+    let repeating = |device: Device| Device { allows_replay: true, ..device };
     vec![
         device("E-HMAC", init("hmac", "E-HMAC", Some(SEED), &[]), hotp(), "000000"),
         device(
@@ -164,8 +164,8 @@ fn devices() -> Vec<Device> {
         ),
         device(
             "E-YUBICO",
-            init("yubico", "E-YUBICO", None, &[("yubico.tokenid", yubico::IDENTITY)]),
-            from_list((0..16).map(|number| Response::from(yubico::otp(number).as_str()))),
+            init("yubico", "E-YUBICO", None, &[("yubico.tokenid", mock_yubico::IDENTITY)]),
+            from_list((0..16).map(|number| Response::from(mock_yubico::otp(number).as_str()))),
             "vvincrediblecccccccccccccccccccccccccccccccc",
         ),
         device(
@@ -193,13 +193,13 @@ impl Device {
     async fn login(&mut self, client: &Client, response: Response) -> bool {
         let Some(question) = response.question else {
             let accepted = self.check(client, &response.value).await.is_accepted();
-            self.used = Some((response, None));
+            self.last_login = Some((response, None));
             return accepted;
         };
         let ask = CheckRequest { data: Some(question.to_owned()), ..CheckRequest::serial(self.serial, PIN) };
         let Verdict::Challenge(challenge) = client.check_s(&ask).await.unwrap() else { return false };
         let accepted = answer(client, &challenge.transaction_id, &response.value).await;
-        self.used = Some((response, Some(challenge.transaction_id)));
+        self.last_login = Some((response, Some(challenge.transaction_id)));
         accepted
     }
 
@@ -210,22 +210,22 @@ impl Device {
 
     /// Repeats the last accepted login.
     async fn replay(&mut self, client: &Client) -> bool {
-        if self.repeats {
+        if self.allows_replay {
             // The password is the same, unless it is a day password and midnight has passed.
             return self.login_next(client).await;
         }
-        match self.used.as_ref().unwrap() {
+        match self.last_login.as_ref().unwrap() {
             (response, None) => self.check(client, &response.value).await.is_accepted(),
             (response, Some(transaction)) => answer(client, transaction, &response.value).await,
         }
     }
 
     async fn fail(&mut self, client: &Client) {
-        let question = self.used.as_ref().and_then(|(response, _)| response.question);
-        let used = self.used.take();
+        let question = self.last_login.as_ref().and_then(|(response, _)| response.question);
+        let used = self.last_login.take();
         let wrong = Response { question, ..Response::from(self.wrong) };
         assert!(!self.login(client, wrong).await, "{}: a wrong value", self.serial);
-        self.used = used;
+        self.last_login = used;
     }
 }
 
@@ -234,7 +234,7 @@ async fn answer(client: &Client, transaction: &str, value: &str) -> bool {
     client.check_t(&request.answering(transaction)).await.unwrap().is_accepted()
 }
 
-async fn client_of(url: &str) -> Client {
+async fn connect(url: &str) -> Client {
     let client = Client::builder().url(url).timeout(WAIT_LIMIT).build().unwrap();
     client.login("admin", PASSWORD).await.unwrap();
     client
@@ -246,14 +246,14 @@ async fn exercise(device: &mut Device, nodes: &[Client; 3]) {
     let serial = device.serial;
     first.init_token(&device.init).await.unwrap_or_else(|error| panic!("{serial}: {error}"));
     assert!(device.login_next(second).await, "{serial}: the first login");
-    let again = device.replay(third).await;
-    assert_eq!(again, device.repeats, "{serial}: a replay on another node");
+    let replay_ok = device.replay(third).await;
+    assert_eq!(replay_ok, device.allows_replay, "{serial}: a replay on another node");
     for failure in 0..=FAILURES_MAX {
         device.fail(&nodes[failure % nodes.len()]).await;
     }
-    let before = device.used.take();
+    let before = device.last_login.take();
     assert!(!device.login_next(second).await, "{serial}: locked");
-    device.used = before;
+    device.last_login = before;
     let reset = first.reset_tokens(&TokenSelector::serial(serial)).await.unwrap();
     assert_eq!(reset, 1, "{serial}");
     if serial == "E-FORWARD" {
@@ -283,15 +283,15 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
     let temp = tempfile::tempdir().unwrap();
     let mut cluster = DevCluster::start(temp.path(), "cluster", 3);
     let (urls, home) = (&cluster.urls, temp.path().join("home"));
-    let nodes = [client_of(&urls[0]).await, client_of(&urls[1]).await, client_of(&urls[2]).await];
+    let nodes = [connect(&urls[0]).await, connect(&urls[1]).await, connect(&urls[2]).await];
     nodes[0]
         .init_token(&InitRequest { pin: None, ..init("hmac", "E-TARGET", Some(SEED), &[]) })
         .await
         .unwrap();
     for (key, value) in [
-        ("yubico.url", yubico::start().as_str()),
-        ("yubico.id", yubico::CLIENT),
-        ("yubico.secret", &BASE64.encode(yubico::SECRET)),
+        ("yubico.url", mock_yubico::start().as_str()),
+        ("yubico.id", mock_yubico::CLIENT),
+        ("yubico.secret", &BASE64.encode(mock_yubico::SECRET)),
     ] {
         nodes[0].set_config(key, value, None).await.unwrap();
     }
@@ -302,14 +302,15 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
 
     let old_leader = leader(&urls[0], &home, None);
     cluster.kill(old_leader);
-    let left: Vec<usize> = (0..3_usize).filter(|index| u64::try_from(index + 1) != Ok(old_leader)).collect();
-    leader(&urls[left[0]], &home, Some(old_leader));
+    let survivors: Vec<usize> =
+        (0..3_usize).filter(|index| u64::try_from(index + 1) != Ok(old_leader)).collect();
+    leader(&urls[survivors[0]], &home, Some(old_leader));
     for device in &mut devices {
-        let again = device.replay(&nodes[left[0]]).await;
-        assert_eq!(again, device.repeats, "{}: replay after failover", device.serial);
-        assert!(device.login_next(&nodes[left[1]]).await, "{}: login after failover", device.serial);
-        let again = device.replay(&nodes[left[0]]).await;
-        assert_eq!(again, device.repeats, "{}: replay of the new login", device.serial);
+        let replay_ok = device.replay(&nodes[survivors[0]]).await;
+        assert_eq!(replay_ok, device.allows_replay, "{}: replay after failover", device.serial);
+        assert!(device.login_next(&nodes[survivors[1]]).await, "{}: login after failover", device.serial);
+        let replay_ok = device.replay(&nodes[survivors[0]]).await;
+        assert_eq!(replay_ok, device.allows_replay, "{}: replay of the new login", device.serial);
     }
     cluster.stop();
 }

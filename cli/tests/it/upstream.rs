@@ -22,7 +22,7 @@ impl Fixture {
     /// Triggers an upstream challenge, answers it on a different node, and returns the challenge message.
     async fn answer_challenge(&mut self, pass: &str, answer: &str) -> String {
         self.policy("authentication", "challenge_response=*").await;
-        let reply = self.ask(&[("user", "hans"), ("pass", pass)]).await;
+        let reply = self.validate(&[("user", "hans"), ("pass", pass)]).await;
         let detail = &reply["detail"];
         let id = detail["transactionid"].as_str().unwrap_or_else(|| panic!("{reply}"));
         self.policy_node += 1;
@@ -68,7 +68,7 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     env.upstream("remote", &[&[("remote.server", url.as_str())][..], &remote_user].concat()).await;
     env.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
     let pass = format!("1234{}", SECOND_OTPS[0]);
-    let reply = env.ask(&[("user", "hans"), ("pass", &pass), ("auth_info", "true")]).await;
+    let reply = env.validate(&[("user", "hans"), ("pass", &pass), ("auth_info", "true")]).await;
     let lengths: Value = json!([["pin_length", 4], ["otp_length", 6]]);
     assert_eq!(
         (&reply["result"]["value"], &reply["detail"]["auth_info"]),
@@ -80,8 +80,8 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     assert_eq!(message, "Please enter your otp value: ");
 
     let closed_port = ClosedPort::new();
-    let gone = closed_port.url();
-    env.upstream("remote", &[("remote.server", &gone), ("remote.serial", "T1")]).await;
+    let dead_url = closed_port.url();
+    env.upstream("remote", &[("remote.server", &dead_url), ("remote.serial", "T1")]).await;
     env.assert_upstream_down(&with_pin(SECOND_OTPS[2])).await;
 }
 
@@ -92,24 +92,24 @@ async fn radius_tokens_are_checked_by_freeradius() {
     let mut env = Fixture::start(3).await;
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let server = format!("127.0.0.1:{}", radius.port);
-    let of =
+    let params =
         |user, secret| [("radius.server", server.as_str()), ("radius.user", user), ("radius.secret", secret)];
     env.post(2, "/system/setConfig", &[("RADIUS_NAS_IDENTIFIER", "otp")]).await.unwrap();
-    env.upstream("radius", &of("hans", SECRET)).await;
+    env.upstream("radius", &params("hans", SECRET)).await;
     env.check("hans", PASSWORD, true).await;
     env.check("hans", "wrong", false).await;
-    env.upstream("radius", &[&of("max", SECRET)[..], &[("radius.local_checkpin", "1")]].concat()).await;
+    env.upstream("radius", &[&params("max", SECRET)[..], &[("radius.local_checkpin", "1")]].concat()).await;
     for (pass, accepted) in
         [(format!("{PIN}{OTP}"), true), (format!("{PIN}000000"), false), (OTP.to_owned(), false)]
     {
         env.check("hans", &pass, accepted).await;
     }
-    env.upstream("radius", &of("eva", SECRET)).await;
+    env.upstream("radius", &params("eva", SECRET)).await;
     assert_eq!(env.answer_challenge("anything", "4711").await, "Enter code");
 
-    env.upstream("radius", &of("hans", "another secret")).await;
+    env.upstream("radius", &params("hans", "another secret")).await;
     env.assert_upstream_down(PASSWORD).await;
-    env.upstream("radius", &of("hans", SECRET)).await;
+    env.upstream("radius", &params("hans", SECRET)).await;
     env.check("hans", PASSWORD, true).await;
     drop(radius);
     env.assert_upstream_down(PASSWORD).await;

@@ -68,11 +68,11 @@ fn shells_complete_token_types() {
 
 /// Runs in a real bash, with a shell function standing in for a logged-in `tessera`.
 #[test]
-fn bash_completes_names_that_the_server_knows() {
+fn bash_completes_names_from_the_server() {
     let temp = tempfile::tempdir().unwrap();
     let script = tessera(&["completion", "bash"]).output().unwrap().stdout;
     std::fs::write(temp.path().join("completion"), script).unwrap();
-    let completed = |line: &str| {
+    let complete = |line: &str| {
         let words = format!(
             "tessera() {{ printf '%s\\n' \"$*\"; }}; source ./completion; COMP_WORDS=({line}); \
              COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _tessera_with_names tessera \"${{COMP_WORDS[-1]}}\" x; \
@@ -87,12 +87,12 @@ fn bash_completes_names_that_the_server_knows() {
         ("tessera realm set demo --resolver ''", "resolvers --begin"),
     ] {
         assert!(
-            completed(line).contains(&format!("completion --names {names}")),
+            complete(line).contains(&format!("completion --names {names}")),
             "{line}: {}",
-            completed(line)
+            complete(line)
         );
     }
-    assert!(completed("tessera token li").contains("list"));
+    assert!(complete("tessera token li").contains("list"));
 }
 
 #[test]

@@ -21,10 +21,10 @@ fn why_explains_a_lockout_and_its_fix() {
 
     env.run_ok(&["token", "set", "H1", "--fail-limit", "1"]);
     env.run_failing(&["token", "check", "--owner", "hans", "4321000000"]);
-    let printed = why();
+    let output = why();
     assert!(
-        printed.contains("the token is locked") && printed.contains("rejected: wrong otp pin -1"),
-        "{printed}"
+        output.contains("the token is locked") && output.contains("rejected: wrong otp pin -1"),
+        "{output}"
     );
     assert_eq!(env.json(&["why", "hans"])["tokens"][0]["reason"], "locked");
     assert_eq!(env.json(&["why", "hans"])["last_login"]["reason"], "wrong_pin");

@@ -13,7 +13,7 @@ fn client(urls: &[&str]) -> Client {
 }
 
 #[tokio::test]
-async fn a_refused_connection_is_tried_at_the_next_node_even_for_validate() {
+async fn validate_fails_over_after_a_refused_connection() {
     let down = Server::refused_url();
     let up = Server::start(|_| ok(TRUE)).await;
     let client = client(&[&down, &up.url]);
@@ -24,7 +24,7 @@ async fn a_refused_connection_is_tried_at_the_next_node_even_for_validate() {
 }
 
 #[tokio::test]
-async fn with_all_nodes_down_the_error_names_a_node_and_no_otp() {
+async fn a_connect_error_names_the_node_but_not_the_otp() {
     let down = Server::refused_url();
     let error = client(&[&down]).check(&CheckRequest::user("alice", "755224")).await.unwrap_err();
     assert!(matches!(&error, ClientError::Connect { url, .. } if *url == down), "{error}");

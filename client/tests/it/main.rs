@@ -1,10 +1,6 @@
 //! Tests the client against a mock HTTP server that replies as LinOTP does.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    reason = "test support code may panic"
-)]
+#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "test support code may panic")]
 
 mod api;
 mod failover;

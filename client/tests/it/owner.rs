@@ -21,7 +21,7 @@ async fn mock_server(
     (server, client)
 }
 
-fn sent(server: &Server) -> Vec<String> {
+fn request_targets(server: &Server) -> Vec<String> {
     server.received().into_iter().map(|request| request.target).collect()
 }
 
@@ -42,7 +42,7 @@ async fn a_literal_login_is_looked_up_in_the_given_realm() {
     ] {
         let (server, client) = mock_server(|_| page(&["A1"])).await;
         client.show_tokens(&request_for(user, realm)).await.unwrap();
-        assert_eq!(sent(&server), [format!("/admin/show?{expected}")]);
+        assert_eq!(request_targets(&server), [format!("/admin/show?{expected}")]);
     }
 }
 
@@ -68,7 +68,7 @@ async fn lookup_does_not_fall_back_if_the_owner_has_other_tokens() {
     .await;
     let request = ShowRequest { serial: Some("B*".to_owned()), ..request_for("alice", "shop") };
     assert!(client.show_tokens(&request).await.unwrap().rows.is_empty());
-    assert_eq!(sent(&server).len(), 2);
+    assert_eq!(request_targets(&server).len(), 2);
 }
 
 #[tokio::test]
@@ -90,5 +90,5 @@ async fn selected_tokens_resolves_the_owner_like_a_write_call() {
     let alice = TokenSelector::user(UserRef::in_realm("alice", "vpn"));
     assert!(client.selected_tokens(&alice).await.unwrap().is_empty());
     let expected = "/admin/show?user=alice&realm=vpn&viewrealm=*&sortby=TokenSerialnumber";
-    assert_eq!(sent(&server), [expected]);
+    assert_eq!(request_targets(&server), [expected]);
 }

@@ -44,7 +44,7 @@ fn server(request: &RecordedRequest) -> MockResponse {
     }
 }
 
-fn cookie_of(request: &RecordedRequest) -> (Option<&str>, Option<&str>) {
+fn auth_headers(request: &RecordedRequest) -> (Option<&str>, Option<&str>) {
     (request.header("cookie"), request.header("x-csrf-token"))
 }
 
@@ -52,7 +52,7 @@ const FIRST: &str = "access_token_cookie=jwt-1; csrf_access_token=csrf-1";
 const SECOND: &str = "access_token_cookie=jwt-2; csrf_access_token=csrf-2";
 
 #[tokio::test]
-async fn the_session_is_sent_with_a_csrf_value_on_post_only_and_refreshed_by_any_reply() {
+async fn csrf_token_is_sent_only_on_post_and_any_reply_renews_the_session() {
     let (server, client) = with_client(server).await;
     client.login("admin", "geheim & mehr").await.unwrap();
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
@@ -60,10 +60,10 @@ async fn the_session_is_sent_with_a_csrf_value_on_post_only_and_refreshed_by_any
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
     let received = server.received();
     let [login, post, get, after] = received.as_slice() else { panic!("{received:?}") };
-    assert_eq!(cookie_of(login), (None, None));
-    assert_eq!((post.method.as_str(), cookie_of(post)), ("POST", (Some(FIRST), Some("csrf-1"))));
-    assert_eq!((get.method.as_str(), cookie_of(get)), ("GET", (Some(FIRST), None)));
-    assert_eq!(cookie_of(after), (Some(SECOND), Some("csrf-2")));
+    assert_eq!(auth_headers(login), (None, None));
+    assert_eq!((post.method.as_str(), auth_headers(post)), ("POST", (Some(FIRST), Some("csrf-1"))));
+    assert_eq!((get.method.as_str(), auth_headers(get)), ("GET", (Some(FIRST), None)));
+    assert_eq!(auth_headers(after), (Some(SECOND), Some("csrf-2")));
 }
 
 #[tokio::test]
@@ -85,7 +85,7 @@ async fn a_session_can_be_resumed_by_another_client_on_another_node() {
     let session: Session = serde_json::from_str(&stored).unwrap();
     let client = builder().url(&second.url).session(session).build().unwrap();
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
-    assert_eq!(cookie_of(&second.received()[0]), (Some(FIRST), Some("csrf-1")));
+    assert_eq!(auth_headers(&second.received()[0]), (Some(FIRST), Some("csrf-1")));
 }
 
 #[tokio::test]
@@ -97,7 +97,7 @@ async fn the_session_is_not_sent_to_validate() {
     .await;
     client.login("admin", "geheim & mehr").await.unwrap();
     client.check(&CheckRequest::user("alice", "755224")).await.unwrap();
-    assert_eq!(cookie_of(&server.received()[1]), (None, None));
+    assert_eq!(auth_headers(&server.received()[1]), (None, None));
 }
 
 #[tokio::test]
@@ -108,8 +108,8 @@ async fn logout_discards_the_session() {
     assert!(client.session().is_none());
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
     let received = server.received();
-    assert_eq!(cookie_of(&received[1]), (Some(FIRST), Some("csrf-1")));
-    assert_eq!(cookie_of(&received[2]), (None, None));
+    assert_eq!(auth_headers(&received[1]), (Some(FIRST), Some("csrf-1")));
+    assert_eq!(auth_headers(&received[2]), (None, None));
 }
 
 #[tokio::test]

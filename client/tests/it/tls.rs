@@ -45,6 +45,6 @@ async fn only_a_trusted_certificate_is_accepted() {
     let error = default.list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::Connect { .. }), "{error}");
     let (_, other) = start().await;
-    let elsewhere = builder().url(&url).ca_certificate_pem(other).build().unwrap();
-    assert!(elsewhere.list_realms().await.is_err());
+    let wrong_ca_client = builder().url(&url).ca_certificate_pem(other).build().unwrap();
+    assert!(wrong_ca_client.list_realms().await.is_err());
 }

@@ -142,7 +142,7 @@ async fn the_state_of_a_transaction_is_parsed() {
 }
 
 #[test]
-fn debug_of_a_check_shows_no_otp() {
+fn debug_redacts_the_otp() {
     let request = CheckRequest::user("alice", "geheim755224").answering("1831");
     assert!(!format!("{request:?}").contains("755224"));
 }

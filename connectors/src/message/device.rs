@@ -11,7 +11,11 @@ use super::ProviderError;
 use super::settings::Settings;
 
 /// Hands the message to `gnokii`, without a shell.
-pub(super) async fn run(settings: &Settings, to: &str, text: &SecretText) -> Result<(), ProviderError> {
+pub(super) async fn send_with_gnokii(
+    settings: &Settings,
+    to: &str,
+    text: &SecretText,
+) -> Result<(), ProviderError> {
     let mut command = Command::new("gnokii");
     command.arg("--config").arg(settings.required("CONFIGFILE")?).arg("--sendsms").arg(to);
     if let Some(smsc) = settings.text("SMSC") {

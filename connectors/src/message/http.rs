@@ -8,12 +8,12 @@ use reqwest::header::{
 use reqwest::redirect::Policy;
 use reqwest::{Client, Proxy, Request, RequestBuilder, Response, StatusCode, Url};
 use serde_json::{Map, Value, json};
-use tessera_core::message::text::CallText;
+use tessera_core::message::template::CallText;
 use tessera_core::policy::condition::pattern::UnanchoredRegex;
 use tessera_core::secret::SecretText;
 
 use super::settings::{Settings, as_text};
-use super::{ProviderError, digest, refused};
+use super::{ProviderError, digest_auth, refused};
 use crate::error::causes;
 use crate::tls::{client_config_with_identity, describe_tls_error};
 
@@ -34,8 +34,8 @@ fn redirect_policy(by_get: bool) -> Policy {
         let same_query = attempt.previous().last().is_some_and(|url| url.query() == attempt.url().query());
         let preserves_message =
             if by_get { same_query } else { matches!(attempt.status().as_u16(), 307 | 308) };
-        let is_answer = attempt.status().as_u16() == 303;
-        if (preserves_message || is_answer) && attempt.previous().len() <= REDIRECTS_MAX {
+        let is_see_other = attempt.status().as_u16() == 303;
+        if (preserves_message || is_see_other) && attempt.previous().len() <= REDIRECTS_MAX {
             attempt.follow()
         } else {
             attempt.stop()
@@ -45,7 +45,7 @@ fn redirect_policy(by_get: bool) -> Policy {
 
 /// Builds a client with the configured certificates and proxy.
 async fn client(settings: &Settings) -> Result<Client, ProviderError> {
-    let trusted = settings.trusted().await?;
+    let trusted = settings.trust_setting().await?;
     let identity = settings.identity().await?;
     let tls = client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose));
     let mut builder = Client::builder()
@@ -147,11 +147,11 @@ async fn authenticate(
     getrandom::fill(&mut random).map_err(|_| refused("failed to generate a client nonce"))?;
     let url = request.url();
     let uri = url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()));
-    let target = digest::Target { method: request.method().as_str(), uri: &uri };
-    let login = digest::Credentials { user: &user, password: &password };
+    let target = digest_auth::Target { method: request.method().as_str(), uri: &uri };
+    let login = digest_auth::Credentials { user: &user, password: &password };
     let headers = response.headers().get_all(WWW_AUTHENTICATE).iter();
     let headers: Vec<&str> = headers.filter_map(|value| value.to_str().ok()).collect();
-    let answer = digest::authorization(&headers, login, target, &HEXLOWER.encode(&random));
+    let answer = digest_auth::authorization(&headers, login, target, &HEXLOWER.encode(&random));
     let answer = answer
         .ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
     let mut answer =
@@ -217,7 +217,7 @@ fn error_chain(error: reqwest::Error) -> String {
 /// Sends an SMS as request parameters. Success depends on the configured reply patterns, not on the status code.
 ///
 /// Returns the reply.
-pub(super) async fn request(
+pub(super) async fn send_form(
     settings: &Settings,
     to: &str,
     text: &SecretText,
@@ -281,7 +281,11 @@ fn check_status(reply: Reply) -> Result<String, ProviderError> {
 }
 
 /// Sends an SMS as a JSON request and returns the reply.
-pub(super) async fn rest(settings: &Settings, to: &str, text: &SecretText) -> Result<String, ProviderError> {
+pub(super) async fn send_json(
+    settings: &Settings,
+    to: &str,
+    text: &SecretText,
+) -> Result<String, ProviderError> {
     let (url, access) = target(settings, "URL")?;
     let mut payload = settings.value("PAYLOAD").cloned().unwrap_or_else(|| json!({}));
     if !payload.is_object() {
@@ -348,7 +352,7 @@ fn substitute(target: &mut Value, placeholder: &str, value: &str) {
 }
 
 /// The required fields of `twilioConfig`.
-const TWILIO: [&str; 3] = ["accountSid", "authToken", "callerNumber"];
+const TWILIO_FIELDS: [&str; 3] = ["accountSid", "authToken", "callerNumber"];
 
 /// Places a call through the voice service and returns the reply.
 pub(super) async fn call(
@@ -361,7 +365,7 @@ pub(super) async fn call(
     let Some(Value::Object(twilio)) = settings.value("twilioConfig") else {
         return Err(refused("twilioConfig is missing"));
     };
-    if let Some(missing) = TWILIO.iter().find(|name| !twilio.contains_key(**name)) {
+    if let Some(missing) = TWILIO_FIELDS.iter().find(|name| !twilio.contains_key(**name)) {
         return Err(refused(format!("twilioConfig has no {missing}")));
     }
     let mut twilio = twilio.clone();

@@ -11,17 +11,17 @@ use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, Certific
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use lettre::{Address, Message};
-use tessera_core::message::text::{Headers, MailText, MessageValues};
+use tessera_core::message::template::{Headers, MailText, MessageValues};
 use tessera_core::secret::SecretText;
 use tokio::time::timeout;
 
-use super::mime::{mailbox, new_id, plain, source, with_ascii_domain};
+use super::mime::{encode_mail, mailbox, new_id, plain_mail, with_ascii_domain};
 use super::settings::{Settings, TrustSetting, as_text};
-use super::{ProviderError, refused, template};
+use super::{ProviderError, mail_template, refused};
 
 /// Default sender, whose domain is used in EHLO.
-const SENDER: &str = "linotp@example.com";
-const HOST_NAME: &str = "/proc/sys/kernel/hostname";
+const DEFAULT_SENDER: &str = "linotp@example.com";
+const HOSTNAME_FILE: &str = "/proc/sys/kernel/hostname";
 
 const QUIT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -32,7 +32,7 @@ struct Server {
     connect: Duration,
     hello: ClientId,
     /// Parameters for implicit TLS, as opposed to STARTTLS.
-    wrapper: Option<TlsParameters>,
+    implicit_tls: Option<TlsParameters>,
     start_tls: Option<TlsParameters>,
     login: Option<Credentials>,
 }
@@ -71,16 +71,16 @@ const SMS: SettingNames = SettingNames {
 /// Returns the EHLO name: the configured one, else the host name if it is fully qualified, else the sender's domain.
 ///
 /// The library's default is `[127.0.0.1]`, which some servers reject, including Google's relay.
-async fn hello(settings: &Settings, names: &SettingNames) -> ClientId {
+async fn ehlo_name(settings: &Settings, names: &SettingNames) -> ClientId {
     if let Some(name) = settings.text("HELLO_NAME") {
         return ClientId::Domain(name.to_owned());
     }
-    let own = tokio::fs::read_to_string(HOST_NAME).await.unwrap_or_default();
-    let is_known = |name: &&str| name.contains('.') && !name.starts_with("localhost");
-    if let Some(name) = Some(own.trim()).filter(is_known) {
+    let own = tokio::fs::read_to_string(HOSTNAME_FILE).await.unwrap_or_default();
+    let is_qualified = |name: &&str| name.contains('.') && !name.starts_with("localhost");
+    if let Some(name) = Some(own.trim()).filter(is_qualified) {
         return ClientId::Domain(name.to_owned());
     }
-    let sender = mailbox(settings.text(names.sender).unwrap_or(SENDER));
+    let sender = mailbox(settings.text(names.sender).unwrap_or(DEFAULT_SENDER));
     sender.map_or_else(|_| ClientId::default(), |sender| ClientId::Domain(sender.email.domain().to_owned()))
 }
 
@@ -103,7 +103,7 @@ async fn server(settings: &Settings, names: &SettingNames) -> Result<Server, Pro
         if ["CERTFILE", "certfile"].iter().any(|name| settings.text(name).is_some()) {
             return Err(refused("client certificates are not supported for SMTP; remove CERTFILE"));
         }
-        let parameters = tls_parameters(host, &settings.trusted().await?).map_err(refused)?;
+        let parameters = tls_parameters(host, &settings.trust_setting().await?).map_err(refused)?;
         if use_ssl {
             wrapper = Some(parameters);
         } else {
@@ -118,8 +118,8 @@ async fn server(settings: &Settings, names: &SettingNames) -> Result<Server, Pro
         host: host.to_owned(),
         port: settings.port(names.port).or(port).unwrap_or(default_port),
         connect: settings.total_timeout,
-        hello: hello(settings, names).await,
-        wrapper,
+        hello: ehlo_name(settings, names).await,
+        implicit_tls: wrapper,
         start_tls: upgrade,
         login,
     })
@@ -142,7 +142,7 @@ impl Server {
     async fn connect(&self) -> Result<AsyncSmtpConnection, Error> {
         let (address, limit) = ((self.host.as_str(), self.port), Some(self.connect));
         let connecting =
-            AsyncSmtpConnection::connect_tokio1(address, limit, &self.hello, self.wrapper.clone(), None);
+            AsyncSmtpConnection::connect_tokio1(address, limit, &self.hello, self.implicit_tls.clone(), None);
         let mut connection = connecting.await?;
         if let Some(parameters) = &self.start_tls {
             connection.starttls(parameters.clone(), &self.hello).await?;
@@ -176,8 +176,8 @@ async fn mail_transaction(
     source: &[u8],
 ) -> Result<String, ProviderError> {
     let mut parameters = Vec::new();
-    let is_plain = |address: &Address| AsRef::<str>::as_ref(address).is_ascii();
-    if !envelope.from().into_iter().chain(envelope.to()).all(is_plain) {
+    let is_ascii = |address: &Address| AsRef::<str>::as_ref(address).is_ascii();
+    if !envelope.from().into_iter().chain(envelope.to()).all(is_ascii) {
         if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
             return Err(refused("the server does not accept non-ASCII addresses"));
         }
@@ -227,7 +227,7 @@ pub(super) async fn send(
     text: &MailText,
     values: MessageValues<'_>,
 ) -> Result<String, ProviderError> {
-    let Some(template) = template::find(settings, templates).await? else {
+    let Some(template) = mail_template::find(settings, templates).await? else {
         return send_plain(settings, to, text, values).await;
     };
     let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
@@ -242,9 +242,9 @@ pub(super) async fn send(
     let date = now.map_err(refused)?.headers().get_raw("Date").unwrap_or_default().to_owned();
     let (sender, recipient, id) = (from.to_string(), to.to_string(), new_id(&from.email)?);
     let headers = Headers { from: &sender, to: &recipient, date: &date, id: &id, subject };
-    let letter = text.render(values, &template, &headers);
+    let mail = text.render(values, &template, &headers);
     let envelope = Envelope::new(Some(from.email), vec![to.email]).map_err(refused)?;
-    server.submit(&envelope, &source(&letter)).await
+    server.submit(&envelope, &encode_mail(&mail)).await
 }
 
 /// Sends an e-mail without a template.
@@ -256,7 +256,7 @@ pub(super) async fn send_plain(
 ) -> Result<String, ProviderError> {
     let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
     let mail = text.fill(values, settings.text("EMAIL_SUBJECT"));
-    let message = plain(&from, mailbox(to)?, mail.subject.expose(), mail.body.expose())?;
+    let message = plain_mail(&from, mailbox(to)?, mail.subject.expose(), mail.body.expose())?;
     server(settings, &EMAIL).await?.submit(message.envelope(), &message.formatted()).await
 }
 
@@ -276,6 +276,6 @@ pub(super) async fn send_sms(
     let address = with_ascii_domain(Mailbox::new(None, address));
     let subject = fill(settings.text_or_default("subject")).replace(['\r', '\n'], " ");
     let body = fill(settings.text_or_default("body"));
-    let message = plain(&from, address, &subject, &body)?;
+    let message = plain_mail(&from, address, &subject, &body)?;
     server(settings, &SMS).await?.submit(message.envelope(), &message.formatted()).await
 }

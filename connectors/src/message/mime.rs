@@ -5,7 +5,7 @@ use lettre::message::header::{self, ContentType, HeaderName, HeaderValue, Header
 use lettre::message::{Body, Mailbox, Mailboxes};
 use lettre::{Address, Message};
 use reqwest::Url;
-use tessera_core::message::text::RenderedMail;
+use tessera_core::message::template::RenderedMail;
 
 use super::{ProviderError, refused};
 
@@ -35,7 +35,7 @@ pub(super) fn new_id(sender: &Address) -> Result<String, ProviderError> {
 }
 
 /// Builds a plain-text e-mail.
-pub(super) fn plain(
+pub(super) fn plain_mail(
     from: &Mailbox,
     to: Mailbox,
     subject: &str,
@@ -53,19 +53,19 @@ pub(super) fn plain(
 }
 
 /// Encodes an e-mail rendered from a template.
-pub(super) fn source(letter: &RenderedMail) -> Vec<u8> {
+pub(super) fn encode_mail(mail: &RenderedMail) -> Vec<u8> {
     let value = |requested: &str| {
-        let found = letter.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case(requested));
+        let found = mail.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case(requested));
         found.map(|(_, value)| value.expose())
     };
     let mut source: String =
-        letter.headers.iter().map(|(name, value)| encode_header(name, value.expose())).collect();
+        mail.headers.iter().map(|(name, value)| encode_header(name, value.expose())).collect();
     let kind = value("Content-Type");
     if kind.is_none() {
         source.push_str("Content-Type: text/plain; charset=utf-8\r\n");
     }
     let has_parts = kind.is_some_and(|kind| kind.to_ascii_lowercase().starts_with("multipart/"));
-    let text = letter.body.expose();
+    let text = mail.body.expose();
     if has_parts || value("Content-Transfer-Encoding").is_some() {
         // The template specifies its own encoding.
         source.push_str("\r\n");

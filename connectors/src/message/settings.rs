@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Map, Value};
-use tessera_core::fields::mask::redact_response;
+use tessera_core::fields::secret_masking::redact_response;
 use tessera_core::fields::{self, Field};
 use tessera_core::message::ProviderRef;
-use tessera_core::message::class::ProviderClass;
+use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::sealed_fields::provider_context;
 use tessera_core::secret::{Keyring, Purpose, SecretText};
@@ -123,7 +123,7 @@ impl Settings {
     }
 
     /// Formats the recipient's phone number for this provider.
-    pub(super) fn number(&self, number: &str) -> String {
+    pub(super) fn format_number(&self, number: &str) -> String {
         let number = number.trim_start();
         let number = match self.text("SUPPRESS_PREFIX") {
             Some(prefix) => number.strip_prefix(prefix).unwrap_or(number),
@@ -164,7 +164,7 @@ impl TrustSetting {
 impl Settings {
     /// Reads `SERVER_CERTIFICATE`: a boolean, a file or directory on the node, or inline certificates, which are the
     /// same on all nodes.
-    pub(super) async fn trusted(&self) -> Result<TrustSetting, ProviderError> {
+    pub(super) async fn trust_setting(&self) -> Result<TrustSetting, ProviderError> {
         let value = match self.value("SERVER_CERTIFICATE").or_else(|| self.value("server_certificate")) {
             None | Some(Value::Bool(true)) => return Ok(TrustSetting::System),
             Some(Value::Bool(false)) => return Ok(TrustSetting::Any),
@@ -174,7 +174,7 @@ impl Settings {
             "" => Ok(TrustSetting::System),
             text if text.eq_ignore_ascii_case("true") => Ok(TrustSetting::System),
             text if text.eq_ignore_ascii_case("false") => Ok(TrustSetting::Any),
-            text => Ok(TrustSetting::Only(pem("SERVER_CERTIFICATE", text).await?)),
+            text => Ok(TrustSetting::Only(load_pem("SERVER_CERTIFICATE", text).await?)),
         }
     }
 
@@ -182,7 +182,7 @@ impl Settings {
     pub(super) async fn identity(&self) -> Result<Option<SecretText>, ProviderError> {
         for name in ["CLIENT_CERTIFICATE_FILE", "access_certificate"] {
             if let Some(value) = self.text(name) {
-                return Ok(Some(SecretText::new(pem(name, value).await?)));
+                return Ok(Some(SecretText::new(load_pem(name, value).await?)));
             }
         }
         Ok(None)
@@ -190,7 +190,7 @@ impl Settings {
 }
 
 /// Loads PEM data from the setting itself, from a file, or from all files in a directory.
-async fn pem(name: &str, value: &str) -> Result<String, ProviderError> {
+async fn load_pem(name: &str, value: &str) -> Result<String, ProviderError> {
     if value.contains("-----BEGIN ") {
         return Ok(value.to_owned());
     }
@@ -267,7 +267,11 @@ mod tests {
             (json!({"SUPPRESS_PREFIX": "+"}), "49 (170) 1"),
             (json!({"SUPPRESS_PREFIX": "+49", "MSISDN": "True"}), "1701"),
         ] {
-            assert_eq!(settings("HttpSMSProvider", &config).number(" +49 (170) 1"), number, "{config}");
+            assert_eq!(
+                settings("HttpSMSProvider", &config).format_number(" +49 (170) 1"),
+                number,
+                "{config}"
+            );
         }
     }
 }

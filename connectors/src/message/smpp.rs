@@ -31,7 +31,7 @@ pub(super) async fn submit(
     to: &str,
     text: &SecretText,
 ) -> Result<(), ProviderError> {
-    let (coding, text) = encoded(settings, text)?;
+    let (coding, text) = encode_text(settings, text)?;
     let addresses = Addresses::of(settings, to)?;
     if text.len() <= TEXT_MAX {
         return sessions.request(settings, SUBMIT_SM, &addresses.message(0, coding, &text)).await;
@@ -54,7 +54,7 @@ pub(super) async fn probe(sessions: &Sessions, settings: &Settings) -> Result<()
 }
 
 /// Encodes the text as ISO 8859-1 if possible, otherwise as UCS-2.
-fn encoded(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<Vec<u8>>), ProviderError> {
+fn encode_text(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<Vec<u8>>), ProviderError> {
     let encoding = settings.text_or_default("target_encoding");
     let name: String = encoding.chars().filter(char::is_ascii_alphanumeric).collect();
     if !["iso88591", "latin1"].contains(&name.to_lowercase().as_str()) {

@@ -45,7 +45,7 @@ const KEY_CHOICE_2: [u8; 48] = [
 const KEY_SHIFTS: [u32; 16] = [1, 1, 2, 2, 2, 2, 2, 2, 1, 2, 2, 2, 2, 2, 2, 1];
 
 /// The eight S-boxes, each with four rows of sixteen entries.
-const SELECTION: [[u8; 64]; 8] = [
+const S_BOXES: [[u8; 64]; 8] = [
     [
         14, 4, 13, 1, 2, 15, 11, 8, 3, 10, 6, 12, 5, 9, 0, 7, 0, 15, 7, 4, 14, 2, 13, 1, 10, 6, 12, 11, 9, 5,
         3, 8, 4, 1, 14, 8, 13, 6, 2, 11, 15, 12, 9, 7, 3, 10, 5, 0, 15, 12, 8, 2, 4, 9, 1, 7, 5, 11, 3, 14,
@@ -183,7 +183,7 @@ fn round_function(half: u64, key: u64, exchange: u64) -> u64 {
     let expanded = permute(half, 32, &EXPANSION);
     let differing = ((expanded >> 24) ^ expanded) & exchange;
     let mixed = expanded ^ differing ^ (differing << 24) ^ key;
-    let selected = SELECTION
+    let selected = S_BOXES
         .iter()
         .enumerate()
         .fold(0, |selected, (index, table)| (selected << 4) | select(table, mixed >> (42 - 6 * index)));

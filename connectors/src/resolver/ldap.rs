@@ -1,16 +1,16 @@
 //! Resolver for LDAP directories, including Active Directory.
 
-mod account;
-mod addresses;
+mod account_status;
 mod config;
 mod connect;
 mod entry;
 mod error;
 mod filter;
+mod happy_eyeballs;
 mod lookup;
 mod search;
-mod server;
-mod unresponsive;
+mod service_connection;
+mod unresponsive_servers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,11 +24,11 @@ use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::secret::SecretText;
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
 
-use self::config::{GROUPS, LdapConfig, UidType};
+use self::config::{LdapConfig, MEMBER_OF, UidType};
 use self::entry::Entry;
 use self::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
 use self::search::{FoundEntries, Query};
-use self::server::{BindOutcome, Servers};
+use self::service_connection::{BindOutcome, Servers};
 use super::definition::{Definition, DefinitionError};
 use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::backoff::Backoff;
@@ -177,7 +177,7 @@ impl LdapResolver {
             "an entry that lacks the ID attribute (UIDTYPE), or whose ID the service account cannot read",
         ))?;
         let login = entry.sorted_values(&config.login_attribute).into_iter().next().unwrap_or_default();
-        let (mut attributes, mut several) = (BTreeMap::new(), BTreeMap::new());
+        let (mut attributes, mut value_lists) = (BTreeMap::new(), BTreeMap::new());
         for (field, attribute) in &config.attributes {
             let values = entry.sorted_values(attribute);
             // Use the first value in server order, so that OTPs keep going to the same address.
@@ -186,21 +186,21 @@ impl LdapResolver {
                 if is_login { login.clone() } else { entry.first_value(attribute).unwrap_or_default() };
             attributes.insert(field.clone(), value);
             if values.len() > 1 {
-                several.insert(field.clone(), values);
+                value_lists.insert(field.clone(), values);
             }
         }
         attributes.entry("username".to_owned()).or_insert_with(|| login.clone());
         attributes.insert("userid".to_owned(), uid.clone());
         let account = match config.has_account_status {
-            true => account::status(
-                entry.first_value(account::FLAGS).as_deref(),
-                entry.first_value(account::EXPIRES).as_deref(),
+            true => account_status::status(
+                entry.first_value(account_status::FLAGS).as_deref(),
+                entry.first_value(account_status::EXPIRES).as_deref(),
             ),
             false => AccountStatus::ENABLED,
         };
         // Login attributes are case-insensitive (RFC 4519).
         Ok(UserEntry {
-            multi_valued: several,
+            multi_valued: value_lists,
             ignores_case: true,
             account,
             ..UserEntry::new(UserId::from(uid), login, attributes)
@@ -223,7 +223,7 @@ impl LdapResolver {
         }
         if !config.groups.is_empty() && config.is_active_directory() {
             let mut groups = self.groups_of(&entry.dn, deadline).await?;
-            groups.extend(entry.sorted_values(GROUPS));
+            groups.extend(entry.sorted_values(MEMBER_OF));
             groups.sort_unstable();
             groups.dedup();
             if !groups.is_empty() {
@@ -349,16 +349,17 @@ fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String
     let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
     let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
     // Without the flags, disabled accounts could log in.
-    let named = named.chain(config.filters.active_directory.then_some((account::FLAGS, "disabled accounts")));
+    let named =
+        named.chain(config.filters.active_directory.then_some((account_status::FLAGS, "disabled accounts")));
     let is_seen = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());
-    let unseen: Vec<String> = named
+    let missing: Vec<String> = named
         .filter(|(attribute, _)| !is_seen(attribute))
         .map(|(attribute, used)| format!("{attribute} ({used})"))
         .collect();
-    if unseen.is_empty() {
+    if missing.is_empty() {
         return String::new();
     }
-    format!("no user visible to the service account has the attribute {}", unseen.join(", "))
+    format!("no user visible to the service account has the attribute {}", missing.join(", "))
 }
 
 /// Returns the entry's domain, i.e. the trailing `DC=` components of its DN. Groups can be anywhere in the domain.

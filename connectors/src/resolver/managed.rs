@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::managed_users::{ManagedUser, USERS};
-use tessera_core::pattern::matches_ignore_case;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
+use tessera_core::wildcard::matches_ignore_case;
 
 use super::definition::{Definition, DefinitionError};
 use super::{ANY_FIELD, ResolverError, ResolverFuture, UserIdResolver};

@@ -7,7 +7,7 @@
 //! removed.
 
 mod file;
-mod matching;
+mod search_pattern;
 mod table;
 
 use std::path::PathBuf;
@@ -120,13 +120,13 @@ impl PasswdResolver {
     async fn table(&self) -> Result<Arc<Table>, ResolverError> {
         if self.store.is_check_due() {
             let file_state = Arc::clone(&self.store);
-            self.blocking(move || file_state.refresh()).await?;
+            self.run_blocking(move || file_state.refresh()).await?;
         }
         self.store.table()
     }
 
     /// Runs slow work outside the threads of the async runtime.
-    async fn blocking<T, F>(&self, work: F) -> Result<T, ResolverError>
+    async fn run_blocking<T, F>(&self, work: F) -> Result<T, ResolverError>
     where
         T: Send + 'static,
         F: FnOnce() -> T + Send + 'static,
@@ -159,7 +159,7 @@ impl UserIdResolver for PasswdResolver {
             };
             let submitted = submitted.clone();
             let verdict =
-                self.blocking(move || check_password(&stored, submitted.expose().as_bytes())).await?;
+                self.run_blocking(move || check_password(&stored, submitted.expose().as_bytes())).await?;
             if let PasswordVerdict::Unusable(reason) = verdict {
                 tracing::warn!(
                     resolver.name = %self.store.name,
@@ -183,7 +183,7 @@ impl UserIdResolver for PasswdResolver {
         Box::pin(async move {
             let table = self.table().await?;
             let terms = terms.to_vec();
-            self.blocking(move || table.search(&terms)).await
+            self.run_blocking(move || table.search(&terms)).await
         })
     }
 
@@ -198,15 +198,15 @@ impl UserIdResolver for PasswdResolver {
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {
         Box::pin(async move {
             let file_state = Arc::clone(&self.store);
-            self.blocking(move || file_state.refresh()).await?;
+            self.run_blocking(move || file_state.refresh()).await?;
             let table = self.store.table()?;
             let rows = u64::try_from(table.user_count()).unwrap_or(u64::MAX);
             let mut problems = Vec::new();
             if let SkippedLines { count, first: Some((line, reason)) } = table.skipped() {
                 problems.push(format!("invalid lines: {count}, the first is line {line} ({reason})"));
             }
-            if table.shared_logins() > 0 {
-                problems.push(format!("ambiguous logins, which match no user: {}", table.shared_logins()));
+            if table.ambiguous_logins() > 0 {
+                problems.push(format!("ambiguous logins, which match no user: {}", table.ambiguous_logins()));
             }
             Ok(if problems.is_empty() {
                 ResolverTest::Rows(rows)

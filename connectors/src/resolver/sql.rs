@@ -2,10 +2,10 @@
 
 mod config;
 mod connection;
-mod database;
 mod dialect;
 mod error;
-mod table;
+mod pool;
+mod queries;
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -18,9 +18,9 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
 use self::config::SqlConfig;
-use self::database::Database;
 use self::error::DatabaseError;
-use self::table::{LIST_ROWS_MAX, Row, Table};
+use self::pool::Database;
+use self::queries::{LIST_ROWS_MAX, Row, Table};
 use super::definition::Definition;
 use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::backoff::Backoff;
@@ -89,8 +89,8 @@ impl SqlResolver {
     }
 
     /// Returns the user's password hash, if any.
-    async fn password_of(&self, uid: &UserId) -> Result<Option<String>, DatabaseError> {
-        let (_, rows) = self.database.look_up(|table| table.password_of(uid)).await?;
+    async fn password_hash(&self, uid: &UserId) -> Result<Option<String>, DatabaseError> {
+        let (_, rows) = self.database.look_up(|table| table.select_password(uid)).await?;
         let hash = |row: Row| {
             let [Some(id), Some(hash)] = <[Option<String>; 2]>::try_from(row).ok()? else { return None };
             (id == uid.as_str() && !hash.is_empty()).then_some(hash)
@@ -103,7 +103,7 @@ impl SqlResolver {
         uid: &UserId,
         password: &SecretText,
     ) -> Result<PasswordVerdict, DatabaseError> {
-        let Some(hash) = self.password_of(uid).await? else { return Ok(PasswordVerdict::Mismatch) };
+        let Some(hash) = self.password_hash(uid).await? else { return Ok(PasswordVerdict::Mismatch) };
         let password = password.clone();
         let checking =
             tokio::task::spawn_blocking(move || check_database_password(&hash, password.expose().as_bytes()));
@@ -180,7 +180,7 @@ impl UserIdResolver for SqlResolver {
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
-        self.run(async move { Ok(SecretText::new(self.password_of(uid).await?.unwrap_or_default())) })
+        self.run(async move { Ok(SecretText::new(self.password_hash(uid).await?.unwrap_or_default())) })
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {

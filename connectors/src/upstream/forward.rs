@@ -9,8 +9,8 @@ use tokio::time::Instant;
 
 use super::radius::{self, Outcome, RadiusError, RadiusState, Request, Server};
 use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
-use crate::server_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
 use crate::tls::{Trust, TrustError};
+use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
 
 /// Maximum reply size in bytes.
 const REPLY_MAX: usize = 64 * 1024;
@@ -63,8 +63,8 @@ impl ForwardServers {
     }
 
     /// Returns the number of servers that are down.
-    pub(crate) fn count_down(&self, now: std::time::Instant) -> usize {
-        self.0.health.count_down(now)
+    pub(crate) fn down_count(&self, now: std::time::Instant) -> usize {
+        self.0.health.down_count(now)
     }
 }
 
@@ -104,8 +104,8 @@ impl Servers {
                 self.attempt(server, login, deadline),
             )
         });
-        let decided = self.health.query(attempts.collect(), login.transaction.is_some(), is_response).await;
-        decided.unwrap_or(Err(ForwardError::NoResponse))
+        let outcome = self.health.query(attempts.collect(), login.transaction.is_some(), is_response).await;
+        outcome.unwrap_or(Err(ForwardError::NoResponse))
     }
 
     async fn attempt(
@@ -133,7 +133,7 @@ impl Servers {
             } => {
                 let state = login.transaction.as_deref();
                 let request = Request { user: &login.user, password: &login.pass, state, nas_identifier };
-                let server = Server { host, port: *port, secret, signs: *signs };
+                let server = Server { host, port: *port, secret, must_sign: *signs };
                 match radius::authenticate(&server, &self.radius, &request, deadline).await {
                     Ok(Outcome::Reply(reply)) => classify_reply(reply),
                     Ok(Outcome::NoResponse) => ServerReply::Inconclusive(Err(ForwardError::NoResponse)),
@@ -149,7 +149,7 @@ impl Servers {
     async fn post(
         &self,
         url: &str,
-        verifies: bool,
+        verify_tls: bool,
         login: &ForwardedLogin,
         deadline: Instant,
     ) -> ForwardResult {
@@ -161,7 +161,7 @@ impl Servers {
         let form: Vec<(&str, &str)> = own.chain(others).collect();
         let server = url.host_str().unwrap_or_default().to_owned();
         let limit = deadline.saturating_duration_since(Instant::now());
-        let sent = self.client(verifies)?.post(url).timeout(limit).form(&form).send().await;
+        let sent = self.client(verify_tls)?.post(url).timeout(limit).form(&form).send().await;
         match sent {
             Ok(response) => read(response).await.map(RemoteReply::Http),
             Err(error) if error.is_connect() => {
@@ -171,13 +171,13 @@ impl Servers {
         }
     }
 
-    fn client(&self, verifies: bool) -> Result<reqwest::Client, ForwardError> {
-        let slot = if verifies { &self.verifying_client } else { &self.insecure_client };
+    fn client(&self, verify_tls: bool) -> Result<reqwest::Client, ForwardError> {
+        let slot = if verify_tls { &self.verifying_client } else { &self.insecure_client };
         let mut cached = slot.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(client) = &*cached {
             return Ok(client.clone());
         }
-        let client = super::client(if verifies { Trust::System } else { Trust::Any })?
+        let client = super::client(if verify_tls { Trust::System } else { Trust::Any })?
             .no_proxy()
             .build()
             .map_err(|error| ForwardError::Client(error.without_url()))?;

@@ -20,10 +20,10 @@ use zeroize::Zeroizing;
 
 use self::packet::{PendingRequest, decode, encode};
 pub(super) use self::packet::{RadiusError, Request};
-use crate::server_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
+use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
 
 /// Delay before the request is retransmitted and the host's next address is also tried.
-const INTERVAL: Duration = UNRESPONSIVE_AFTER;
+const RETRY_INTERVAL: Duration = UNRESPONSIVE_AFTER;
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 8;
 /// Limit on servers that are remembered as having sent a Message-Authenticator.
@@ -60,7 +60,7 @@ pub(crate) struct Server<'a> {
     pub(crate) port: u16,
     pub(crate) secret: &'a SecretText,
     /// Whether the server's replies must always have a Message-Authenticator.
-    pub(crate) signs: bool,
+    pub(crate) must_sign: bool,
 }
 
 impl Server<'_> {
@@ -111,7 +111,7 @@ async fn authenticate_at(
     });
     let addresses = state.health.sort_by_health(named.collect());
     let attempts = addresses.iter().map(|(name, address)| {
-        (name, INTERVAL, exchange(*address, &packet, &pending, &policy, (deadline, is_only)))
+        (name, RETRY_INTERVAL, exchange(*address, &packet, &pending, &policy, (deadline, is_only)))
     });
     if let Some(Some(reply)) =
         state.health.query(attempts.collect(), request.state.is_some(), Option::is_some).await
@@ -132,7 +132,7 @@ async fn exchange(
 ) -> ServerReply<Option<RemoteReply>> {
     let Ok(socket) = connect(address).await else { return ServerReply::Inconclusive(None) };
     while Instant::now() < end {
-        let until = end.min(Instant::now() + INTERVAL);
+        let until = end.min(Instant::now() + RETRY_INTERVAL);
         let sent = socket.send(packet).await;
         match timeout_at(until, receive(&socket, pending, policy)).await {
             Ok(Some(RemoteReply::Rejected)) => return ServerReply::Reject(Some(RemoteReply::Rejected)),
@@ -159,7 +159,7 @@ impl SignaturePolicy<'_> {
             self.signers.add(self.server);
             return true;
         }
-        if !self.server.signs && !self.signers.contains(self.server) {
+        if !self.server.must_sign && !self.signers.contains(self.server) {
             return true;
         }
         if !self.has_refused.swap(true, Ordering::Relaxed) {
@@ -225,11 +225,11 @@ mod tests {
         let [unresponsive, answering] = &sockets[..] else { panic!() };
         let addresses = vec![unresponsive.local_addr().unwrap(), answering.local_addr().unwrap()];
         let (secret, known) = (SecretText::from("geheim"), RadiusState::default());
-        let server = Server { host: "radius.test", port: 1812, secret: &secret, signs: false };
+        let server = Server { host: "radius.test", port: 1812, secret: &secret, must_sign: false };
         let request = Request { user: "eva", password: &secret, state: None, nas_identifier: "otp" };
         let accepted = Ok(Outcome::Reply(RemoteReply::Accepted));
         for _ in 0..2 {
-            let deadline = Instant::now() + 10 * INTERVAL;
+            let deadline = Instant::now() + 10 * RETRY_INTERVAL;
             let query = authenticate_at(addresses.clone(), &server, &known, &request, deadline);
             let (outcome, ()) = clock.run(futures::future::join(query, accept(answering))).await;
             assert_eq!(outcome.map_err(|error| error.to_string()), accepted);

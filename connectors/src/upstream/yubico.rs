@@ -13,8 +13,8 @@ use tessera_core::token::yubico_verdict;
 use tokio::time::Instant;
 
 use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
-use crate::server_health::{ServerHealth, ServerReply};
 use crate::tls::{Trust, TrustError};
+use crate::upstream_health::{ServerHealth, ServerReply};
 
 /// Delay before the next server is also tried. A server waits up to one second for its peers.
 const HEDGE_DELAY: Duration = Duration::from_millis(1500);
@@ -86,13 +86,13 @@ impl YubicoServers {
         let request_future = async move {
             let deadline = Instant::now() + TIMEOUT;
             let attempt = async |target: &Url| {
-                let decided = match validate(&client, target, deadline).await {
+                let outcome = match validate(&client, target, deadline).await {
                     Ok(body) => yubico_verdict(&body, otp.expose(), &nonce, &secret)
                         .map(|is_correct| (is_correct, body.clone()))
-                        .ok_or_else(|| undecided(&host_and_port(target.as_str()), &body)),
+                        .ok_or_else(|| inconclusive_error(&host_and_port(target.as_str()), &body)),
                     Err(error) => Err(error),
                 };
-                match decided {
+                match outcome {
                     Ok((true, body)) => ServerReply::Accept(Ok(body)),
                     Ok((false, body)) => ServerReply::Reject(Ok(body)),
                     Err(error) => ServerReply::Inconclusive(Err(error)),
@@ -107,8 +107,8 @@ impl YubicoServers {
     }
 
     /// Returns the number of servers that are down.
-    pub(crate) fn count_down(&self, now: std::time::Instant) -> usize {
-        self.health.count_down(now)
+    pub(crate) fn down_count(&self, now: std::time::Instant) -> usize {
+        self.health.down_count(now)
     }
 
     /// Uses the proxy from the node's environment, if any: Yubico's own servers are on the internet.
@@ -144,7 +144,7 @@ fn request_error(server: &str, error: &reqwest::Error) -> YubicoError {
 }
 
 /// Returns the error for an inconclusive reply.
-fn undecided(server: &str, body: &str) -> YubicoError {
+fn inconclusive_error(server: &str, body: &str) -> YubicoError {
     let status =
         body.lines().find_map(|line| line.trim().strip_prefix("status=")).unwrap_or("without a status");
     match status {

@@ -26,8 +26,8 @@ pub(crate) fn uri(port: u16) -> String {
 #[ignore = "servers: needs slapd"]
 async fn password_change_is_detected_without_reading_the_password() {
     let _clock = Clock::stop();
-    let elsewhere = UnresponsiveServer::new();
-    let slapd = Slapd::start(0, elsewhere.port(), false);
+    let referral_target = UnresponsiveServer::new();
+    let slapd = Slapd::start(0, referral_target.port(), false);
     for uid_type in ["DN", "entryUUID"] {
         let resolver = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
         let (alice, bob) = (resolver.password_version("alice").await, resolver.password_version("bob").await);
@@ -42,8 +42,8 @@ async fn password_change_is_detected_without_reading_the_password() {
 #[ignore = "servers: needs slapd"]
 async fn users_are_found_and_their_passwords_checked() {
     let _clock = Clock::stop();
-    let elsewhere = UnresponsiveServer::new();
-    let slapd = Slapd::start(0, elsewhere.port(), false);
+    let referral_target = UnresponsiveServer::new();
+    let slapd = Slapd::start(0, referral_target.port(), false);
     let guid = "00ff102030405060708090a0b0c0d0e0";
     for (uid_type, id) in [
         ("DN", Some("uid=alice,dc=example")),
@@ -57,9 +57,9 @@ async fn users_are_found_and_their_passwords_checked() {
         if let Some(id) = id {
             assert_eq!(alice.user_id.as_str(), id);
         }
-        let visible = |name: &str| alice.attributes.get(name).map(String::as_str);
-        assert_eq!((visible("email"), visible("givenname")), (Some("alice@example.com"), Some("Alice")));
-        assert_eq!(visible("userid"), Some(alice.user_id.as_str()));
+        let attribute = |name: &str| alice.attributes.get(name).map(String::as_str);
+        assert_eq!((attribute("email"), attribute("givenname")), (Some("alice@example.com"), Some("Alice")));
+        assert_eq!(attribute("userid"), Some(alice.user_id.as_str()));
         assert_eq!(resolver.by_id(alice.user_id.as_str()).await.unwrap(), Some(alice.clone()));
         for id in ["", "uid=nobody,dc=example", "no name", "*", "ffffffffffffffffffffffffffffffff"] {
             assert_eq!(resolver.by_id(id).await, Ok(None), "{uid_type} {id}");
@@ -86,7 +86,7 @@ async fn users_are_found_and_their_passwords_checked() {
     ] {
         assert_eq!(resolver.by_login(login).await, Ok(None), "{login:?}");
     }
-    assert!(!elsewhere.was_contacted());
+    assert!(!referral_target.was_contacted());
     let bob = resolver.by_login("BOB").await.unwrap().unwrap();
     assert_eq!(bob.attributes.get("cn").map(String::as_str), Some("Böb"));
     let searches: [(Pairs<'_>, &[&str]); 8] = [
@@ -118,9 +118,9 @@ async fn accepts_attribute_aliases_and_whitespace_in_filters() {
     ];
     let resolver = ldap_resolver(&uri(slapd.port), &changes);
     let alice = resolver.by_login("alice").await.unwrap().unwrap();
-    let visible = |name: &str| alice.attributes.get(name).map(String::as_str);
-    assert_eq!((alice.login.as_str(), visible("username")), ("alice", Some("alice")));
-    assert_eq!((visible("email"), visible("surname")), (Some("alice@example.com"), Some("Adams")));
+    let attribute = |name: &str| alice.attributes.get(name).map(String::as_str);
+    assert_eq!((alice.login.as_str(), attribute("username")), ("alice", Some("alice")));
+    assert_eq!((attribute("email"), attribute("surname")), (Some("alice@example.com"), Some("Adams")));
     assert_eq!(resolver.search(&[("surname", "A*")]).await.unwrap(), ["alice"]);
 }
 
@@ -303,7 +303,7 @@ const ENTRY: &[u8] = b"\x30\x2e\x02\x01\x02\x64\x29\x04\x05uid=a\x30\x20\x30\x0a
 const DONE: &[u8] = b"\x30\x0c\x02\x01\x02\x65\x07\x0a\x01\x00\x04\x00\x04\x00";
 
 /// Starts a server that accepts the service account and answers the first search with these bytes, repeated.
-fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
+fn scripted_server(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
     mock_server(move |mut stream| {
         let mut request = [0; 4096];
         let _ = stream.read(&mut request);
@@ -329,12 +329,12 @@ async fn malformed_responses_fail_cleanly() {
         (b"\x30\x05\x02\x01\x02\x7f\x00", 100, ""),
     ];
     for (answer, times, expected) in answers {
-        let resolver = ldap_resolver(&uri(scripted(answer, times, DONE)), &[]);
+        let resolver = ldap_resolver(&uri(scripted_server(answer, times, DONE)), &[]);
         let problem = resolver.by_login("a").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
     }
     // The same number of entries is accepted in a user listing.
-    let resolver = ldap_resolver(&uri(scripted(ENTRY, 100_000, DONE)), &[]);
+    let resolver = ldap_resolver(&uri(scripted_server(ENTRY, 100_000, DONE)), &[]);
     assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000);
 }
 

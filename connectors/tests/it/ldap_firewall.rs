@@ -51,9 +51,9 @@ async fn fails_over_from_server_that_answers_only_binds() {
     let both = ldap_resolver(&format!("{},{}", uri(unresponsive.port()), uri(slapd.port)), &[]);
     // A search waits 1.8 s before it is also made on a new connection.
     let started = Instant::now();
-    let waits = || unresponsive.is_stalled() && started.elapsed() < Duration::from_millis(1900);
+    let is_waiting = || unresponsive.is_stalled() && started.elapsed() < Duration::from_millis(1900);
     for login in ["alice", "bob", "alice"] {
-        assert!(clock.skip_while(waits, both.by_login(login)).await.unwrap().is_some());
+        assert!(clock.skip_while(is_waiting, both.by_login(login)).await.unwrap().is_some());
     }
     assert_eq!(both.accepts("alice", "alice-password").await, Ok(true));
     // With no other server to fail over to, this server is eventually blocked.

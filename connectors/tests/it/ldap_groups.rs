@@ -178,7 +178,7 @@ fn message(stream: &mut TcpStream) -> Option<(u8, Vec<u8>)> {
 const BOB: &str = "CN=Bob\\, B,OU=Users,DC=corp,DC=example";
 const BIND: u8 = 0x60;
 const SEARCH: u8 = 0x63;
-const RULE: &[u8] = b"1.2.840.113556.1.4.1941";
+const IN_CHAIN_OID: &[u8] = b"1.2.840.113556.1.4.1941";
 
 /// Mocks Active Directory: Bob is in `Sales` directly, and in `All` through `Sales`. Records the searches for
 /// groups, and answers them only if `supports_groups`.
@@ -201,7 +201,7 @@ fn serve(mut stream: TcpStream, saved: &Mutex<Vec<Vec<u8>>>, supports_groups: bo
     while let Some((number, operation)) = message(&mut stream) {
         let answers = match operation.first() {
             Some(&BIND) => vec![tlv(0x61, done)],
-            Some(&SEARCH) if operation.windows(RULE.len()).any(|part| part == RULE) => {
+            Some(&SEARCH) if operation.windows(IN_CHAIN_OID.len()).any(|part| part == IN_CHAIN_OID) => {
                 saved.lock().unwrap().push(operation);
                 let group = |name: &str| entry(&format!("CN={name},OU=Groups,DC=corp,DC=example"), &[]);
                 if supports_groups { vec![group("Sales"), group("All"), tlv(0x65, done)] } else { Vec::new() }
@@ -264,7 +264,7 @@ async fn active_directory_resolves_nested_groups() {
     let search = searches.lock().unwrap().pop().unwrap();
     // A MatchingRuleAssertion (RFC 4511, 4.5.1.7.7): rule, attribute, value; and the search begins at the domain.
     let short = |tag: u8, content: &[u8]| [&[tag, u8::try_from(content.len()).unwrap()], content].concat();
-    let condition = [short(0x81, RULE), short(0x82, b"member"), short(0x83, BOB.as_bytes())].concat();
+    let condition = [short(0x81, IN_CHAIN_OID), short(0x82, b"member"), short(0x83, BOB.as_bytes())].concat();
     let base = short(4, b"DC=corp,DC=example");
     for part in [condition, base] {
         assert!(

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
-use tessera_core::message::text::{MailText, MessageBody};
+use tessera_core::message::template::{MailText, MessageBody};
 use tessera_core::record::Channel;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufStream};
 use tokio::net::TcpListener;
@@ -61,7 +61,7 @@ async fn server_with(on_recipient: &'static str, answers_quit: bool) -> (u16, Jo
     (port, task)
 }
 
-const READER: &str = r"
+const PARSER_SCRIPT: &str = r"
 import email, email.policy, json, sys
 mail = email.message_from_binary_file(sys.stdin.buffer, policy=email.policy.default)
 people = lambda name: [[person.display_name, person.addr_spec] for person in mail[name].addresses]
@@ -74,7 +74,7 @@ print(json.dumps({
 fn read(source: &str) -> Value {
     require("python3", "--version");
     let mut reader = Command::new("python3")
-        .args(["-c", READER])
+        .args(["-c", PARSER_SCRIPT])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()

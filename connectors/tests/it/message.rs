@@ -11,7 +11,7 @@ use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ProviderTest, Question};
-use tessera_core::message::text::{CallText, Content, MailText, MessageBody, SmsText};
+use tessera_core::message::template::{CallText, Content, MailText, MessageBody, SmsText};
 use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::Channel;
 use tessera_core::record::ProviderV1;
@@ -41,10 +41,10 @@ pub(crate) async fn deliver(
     to: &str,
     wording: MessageBody,
 ) -> Result<(), String> {
-    deliver_by(&Connectors::new(PathBuf::new()), channel, providers, to, wording).await
+    deliver_with(&Connectors::new(PathBuf::new()), channel, providers, to, wording).await
 }
 
-pub(crate) async fn deliver_by(
+pub(crate) async fn deliver_with(
     connectors: &Connectors,
     channel: Channel,
     providers: Vec<ProviderRef>,
@@ -191,13 +191,13 @@ async fn unresponsive_gateway_is_skipped_in_time() {
 #[tokio::test]
 async fn supports_digest_authentication() {
     let _clock = Clock::stop();
-    let asks = |description: &str| {
+    let unauthorized = |description: &str| {
         format!(
             "HTTP/1.1 401 No\r\nwww-authenticate: {description}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n"
         )
     };
     let challenge = r#"Digest realm="gw", nonce="n1""#;
-    let (url, task) = server_with_replies([asks(challenge), reply("200 OK", "ID 1")]).await;
+    let (url, task) = server_with_replies([unauthorized(challenge), reply("200 OK", "ID 1")]).await;
     let mut config = json!({
         "URL": url, "USERNAME": "me", "PASSWORD": "geheim", "AUTH_TYPE": "digest", "RETURN_SUCCESS": "ID",
     });
@@ -210,7 +210,7 @@ async fn supports_digest_authentication() {
         requests[1]
     );
 
-    let (url, _task) = server(asks("Negotiate")).await;
+    let (url, _task) = server(unauthorized("Negotiate")).await;
     config["URL"] = json!(url);
     let error = sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await.unwrap_err();
     assert!(error.contains("does not offer digest"), "{error}");
@@ -254,16 +254,16 @@ async fn rest_and_voice_providers_send_expected_json() {
 async fn fails_over_between_provider_types() {
     let _clock = Clock::stop();
     let mut server = MailServer::start(&[]);
-    let gone = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({"URL": unreachable_url()}));
+    let offline = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({"URL": unreachable_url()}));
     let config = json!({
         "mailserver": format!("127.0.0.1:{}", server.port), "mailsender": "otp@example.org",
         "mailto": "gateway@example.org", "subject": "<phone>",
     });
     let mail = provider(Channel::Sms, "B", "SmtpSMSProvider", &config);
-    assert_eq!(sms(vec![gone.clone(), mail]).await, Ok(()));
+    assert_eq!(sms(vec![offline.clone(), mail]).await, Ok(()));
     let message = server.message();
     assert!(message.contains("Subject: +49 (170) 111"), "{message}");
-    let error = sms(vec![gone]).await.unwrap_err();
+    let error = sms(vec![offline]).await.unwrap_err();
     assert!(error.starts_with("no sms provider is reachable: A: "), "{error}");
 }
 
@@ -431,7 +431,7 @@ async fn templates_cannot_escape_their_directory() {
         let provider = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
         let wording = MessageBody::Mail(MailText::default());
         let connectors = Connectors::new(PathBuf::new()).with_mail_templates(dir.map(Path::to_owned));
-        deliver_by(&connectors, Channel::Email, vec![provider], "hans@example.org", wording).await
+        deliver_with(&connectors, Channel::Email, vec![provider], "hans@example.org", wording).await
     };
     for (template, problem) in [
         ("file://../x", "outside the template directory"),

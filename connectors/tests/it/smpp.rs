@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{ChildStdout, Command, Stdio};
 
 use serde_json::{Value, json};
-use tessera_core::message::text::{MessageBody, SmsText};
+use tessera_core::message::template::{MessageBody, SmsText};
 use tessera_core::record::Channel;
 use tessera_test_ports::free_ports;
 

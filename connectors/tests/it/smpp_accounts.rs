@@ -7,14 +7,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::json;
 use tessera_connectors::Connectors;
 use tessera_core::message::ProviderRef;
-use tessera_core::message::text::{MessageBody, SmsText};
+use tessera_core::message::template::{MessageBody, SmsText};
 use tessera_core::record::Channel;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
 use super::clock::Clock;
-use super::message::{deliver_by, provider};
+use super::message::{deliver_with, provider};
 
 /// Command IDs (SMPP 3.4, section 5.1.2.1).
 const BIND_TRANSMITTER: u32 = 0x02;
@@ -119,7 +119,7 @@ fn smpp_provider(port: u16) -> ProviderRef {
 async fn send(node: &Connectors, gateways: &[&ProviderRef]) -> Result<(), String> {
     let text = MessageBody::Sms(SmsText::new("<otp>"));
     let gateways = gateways.iter().copied().cloned().collect();
-    deliver_by(node, Channel::Sms, gateways, "1", text).await
+    deliver_with(node, Channel::Sms, gateways, "1", text).await
 }
 
 /// Mobile operators allow few sessions per account, so the nodes must take turns.
@@ -133,7 +133,7 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
     assert_eq!(tokio::join!(send(first), send(first), send(first)), (Ok(()), Ok(()), Ok(())));
     assert_eq!(smsc.logins.load(Ordering::Relaxed), 1);
     // The first node sends continuously. The second must still get the session, and then give it back.
-    let steady = async {
+    let send_loop = async {
         loop {
             assert_eq!(send(first).await, Ok(()));
         }
@@ -145,7 +145,7 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
             tokio::task::yield_now().await;
         }
     };
-    clock.run(futures::future::select(Box::pin(other), Box::pin(steady))).await;
+    clock.run(futures::future::select(Box::pin(other), Box::pin(send_loop))).await;
 }
 
 /// A busy SMSC is still up, so the next message may use it again.

@@ -204,13 +204,13 @@ async fn check_case_sensitivity(driver: &str, port: u16, changes: Pairs<'_>, col
 }
 
 /// Checks listing, search and lookup on the table `many`, which has 100,000 users.
-async fn check_many(resolver: &TestResolver, name: &str) {
+async fn check_large_table(resolver: &TestResolver, name: &str) {
     assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000, "{name}");
     assert_eq!(resolver.search(&[("username", "user0*")]).await.unwrap().len(), 1000, "{name}");
     assert_eq!(resolver.by_login("user077777").await.unwrap().unwrap().user_id.as_str(), "77777", "{name}");
 }
 
-const MANY: Pairs<'_> =
+const LARGE_TABLE: Pairs<'_> =
     &[("Table", "many"), ("Map", r#"{"userid": "id", "username": "login"}"#), ("Where", "")];
 
 #[tokio::test]
@@ -230,7 +230,7 @@ async fn resolves_postgresql_users() {
     let driver = "postgresql+psycopg2";
     let unfiltered = sql_resolver(driver, server.port, &[]);
     check_users(&unfiltered, "postgresql").await;
-    check_many(&sql_resolver(driver, server.port, MANY), "postgresql").await;
+    check_large_table(&sql_resolver(driver, server.port, LARGE_TABLE), "postgresql").await;
 
     // An account that may only read what it needs.
     let map = r#"{"userid": "key", "username": "name"}"#;
@@ -357,7 +357,7 @@ async fn resolves_mariadb_users() {
     let driver = "mysql+mysqldb";
     let unfiltered = sql_resolver(driver, server.port, &[]);
     check_users(&unfiltered, "mariadb").await;
-    check_many(&sql_resolver(driver, server.port, MANY), "mariadb").await;
+    check_large_table(&sql_resolver(driver, server.port, LARGE_TABLE), "mariadb").await;
     // MariaDB considers any word equal to 0, and 'a' equal to 'A'.
     let map = r#"{"userid": "id", "username": "login"}"#;
     let numbered = sql_resolver(driver, server.port, &[("Table", "numbered"), ("Map", map), ("Where", "")]);
@@ -420,9 +420,10 @@ async fn resolves_sqlite_users() {
     .await;
     // A missing column is reported but not fatal. SQLite itself would treat the name as a string literal.
     let map = r#"{"userid": "id", "username": "login", "email": "e-mail"}"#;
-    let partly = sql_resolver("sqlite", 0, &[here, &[("Map", map)]].concat());
-    assert_eq!(partly.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
-    let Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem }) = partly.test().await else {
+    let incomplete = sql_resolver("sqlite", 0, &[here, &[("Map", map)]].concat());
+    assert_eq!(incomplete.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
+    let Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem }) = incomplete.test().await
+    else {
         panic!("expected a partial result")
     };
     assert_eq!(rows, 7);
@@ -477,8 +478,8 @@ async fn lookups_on_stale_connections_are_retried() {
     proxy.drop_connections();
     // A lookup waits 1.2 s on a pooled connection.
     let started = Instant::now();
-    let waits = || started.elapsed() < Duration::from_millis(1300);
-    assert_eq!(clock.skip_while(waits, four()).await, [true; 4]);
+    let is_waiting = || started.elapsed() < Duration::from_millis(1300);
+    assert_eq!(clock.skip_while(is_waiting, four()).await, [true; 4]);
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 

@@ -154,7 +154,7 @@ async fn errors_do_not_contain_the_otp() {
 }
 
 /// Tells child processes of the tests below where the server is and which problem to expect.
-const CHILD: [&str; 2] = ["TESSERA_TEST_YUBICO_URL", "TESSERA_TEST_YUBICO_PROBLEM"];
+const CHILD_ENV: [&str; 2] = ["TESSERA_TEST_YUBICO_URL", "TESSERA_TEST_YUBICO_PROBLEM"];
 
 /// A child process also succeeds if it selects no test, so the count is checked.
 #[track_caller]
@@ -168,7 +168,7 @@ fn check_child(output: &std::process::Output) {
 #[ignore = "servers: needs openssl"]
 async fn self_hosted_server_needs_a_trusted_certificate() {
     let _clock = Clock::stop();
-    if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
+    if let [Ok(url), Ok(expected)] = CHILD_ENV.map(std::env::var) {
         let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
         return;
@@ -182,7 +182,7 @@ async fn self_hosted_server_needs_a_trusted_certificate() {
         let mut test = std::process::Command::new(std::env::current_exe().unwrap());
         test.args(["--exact", "yubico::self_hosted_server_needs_a_trusted_certificate"]);
         test.arg("--include-ignored");
-        test.envs(CHILD.into_iter().zip([url.as_str(), expected]));
+        test.envs(CHILD_ENV.into_iter().zip([url.as_str(), expected]));
         test.envs(trusted.map(|file| ("SSL_CERT_FILE", file)));
         let output = test.output().unwrap();
         check_child(&output);
@@ -193,7 +193,7 @@ async fn self_hosted_server_needs_a_trusted_certificate() {
 #[tokio::test]
 async fn uses_proxy_from_environment() {
     let _clock = Clock::stop();
-    if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
+    if let [Ok(url), Ok(expected)] = CHILD_ENV.map(std::env::var) {
         let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
         return;
@@ -209,7 +209,7 @@ async fn uses_proxy_from_environment() {
     });
     let output = std::process::Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "yubico::uses_proxy_from_environment"])
-        .envs(CHILD.into_iter().zip(["https://yubico.invalid/wsapi/2.0/verify", "cannot be reached"]))
+        .envs(CHILD_ENV.into_iter().zip(["https://yubico.invalid/wsapi/2.0/verify", "cannot be reached"]))
         .env("HTTPS_PROXY", address)
         .env_remove("NO_PROXY")
         .env_remove("no_proxy")

@@ -5,7 +5,7 @@
 use libfuzzer_sys::fuzz_target;
 use tessera_core::policy::Scope;
 use tessera_core::policy::action_syntax::{ActionMap, RawValue, quoted, replace_legacy_names};
-use tessera_core::policy::forward::{replace_sealed, seal_secrets, servers};
+use tessera_core::policy::forward_server::{replace_sealed, seal_secrets, servers};
 use tessera_core::policy::validate::check_actions;
 
 fuzz_target!(|text: &str| {
@@ -24,8 +24,8 @@ fuzz_target!(|text: &str| {
             assert_eq!(again.get("k"), Some(written));
         }
     }
-    let sealed =
-        seal_secrets(text, false, |_| Ok::<_, ()>("sealed".to_owned())).expect("the action field should parse");
+    let sealed = seal_secrets(text, false, |_| Ok::<_, ()>("sealed".to_owned()))
+        .expect("the action field should parse");
     let _ = servers(text);
     let same = replace_sealed(text, |_| Ok::<_, ()>(None)).expect("the action field should parse");
     assert_eq!(same, text);

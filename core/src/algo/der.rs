@@ -68,7 +68,7 @@ impl<'a> PublicKey<'a> {
 }
 
 /// Returns the length of the first value, including its header.
-pub(super) fn length_of(der: &[u8]) -> Option<usize> {
+pub(super) fn encoded_len(der: &[u8]) -> Option<usize> {
     let mut rest = der;
     read_value(&mut rest)?;
     Some(der.len() - rest.len())

@@ -107,11 +107,11 @@ impl<'a> Packet<'a> {
         let hidden = self
             .get(USER_PASSWORD)
             .filter(|hidden| hidden.len() % 16 == 0 && hidden.len() <= PASSWORD_MAX)?;
-        let mut clear = Zeroizing::new(hidden.to_vec());
+        let mut plaintext = Zeroizing::new(hidden.to_vec());
         let before = std::iter::once(&self.authenticator[..]).chain(hidden.chunks(16));
-        clear.chunks_mut(16).zip(before).for_each(|(block, before)| mask(block, secret, before));
-        while clear.pop_if(|last| *last == 0).is_some() {}
-        Some(clear)
+        plaintext.chunks_mut(16).zip(before).for_each(|(block, before)| mask(block, secret, before));
+        while plaintext.pop_if(|last| *last == 0).is_some() {}
+        Some(plaintext)
     }
 
     const fn head(&self) -> [u8; 4] {

@@ -17,7 +17,7 @@ pub fn window_around(centre: u64, behind: u64, ahead: u64) -> Range<u64> {
 
 /// Returns the clock drift in seconds of a device that currently shows `step`, as a multiple of the step length.
 #[must_use]
-pub fn shift_of(step: u64, seconds: u64, step_seconds: u64) -> Option<i64> {
+pub fn clock_drift(step: u64, seconds: u64, step_seconds: u64) -> Option<i64> {
     let ours = seconds.checked_div(step_seconds)?;
     let ahead = i128::from(step).checked_sub(i128::from(ours))?;
     i64::try_from(ahead.checked_mul(i128::from(step_seconds))?).ok()
@@ -70,10 +70,10 @@ mod tests {
 
     #[test]
     fn shift_counts_whole_steps_from_the_unshifted_clock() {
-        assert_eq!(shift_of(37_037_037, 1_111_111_109, 30), Some(30));
-        assert_eq!(shift_of(37_037_036, 1_111_111_109, 30), Some(0));
-        assert_eq!(shift_of(37_037_035, 1_111_111_109, 30), Some(-30));
-        assert_eq!(shift_of(u64::MAX, 0, 60), None, "not representable");
-        assert_eq!(shift_of(1, 1, 0), None);
+        assert_eq!(clock_drift(37_037_037, 1_111_111_109, 30), Some(30));
+        assert_eq!(clock_drift(37_037_036, 1_111_111_109, 30), Some(0));
+        assert_eq!(clock_drift(37_037_035, 1_111_111_109, 30), Some(-30));
+        assert_eq!(clock_drift(u64::MAX, 0, 60), None, "not representable");
+        assert_eq!(clock_drift(1, 1, 0), None);
     }
 }

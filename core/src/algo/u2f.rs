@@ -7,7 +7,7 @@ use ring::signature::{
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
-use super::der::{PublicKey, length_of};
+use super::der::{PublicKey, encoded_len};
 use crate::base64url;
 
 /// Length of an uncompressed P-256 point.
@@ -23,7 +23,7 @@ pub enum U2fError {
     #[error("malformed client data")]
     ClientData,
     #[error("the response is for a different operation")]
-    Purpose,
+    WrongOperation,
     #[error("the response is for a different challenge")]
     Challenge,
     #[error("the response comes from an origin that is not allowed")]
@@ -60,7 +60,7 @@ impl ExpectedClientData<'_> {
         }
         let sent: ClientData = serde_json::from_slice(data).map_err(|_| U2fError::ClientData)?;
         if !purposes.contains(&sent.purpose.as_str()) {
-            return Err(U2fError::Purpose);
+            return Err(U2fError::WrongOperation);
         }
         if sent.challenge.trim_end_matches('=') != self.challenge.trim_end_matches('=') {
             return Err(U2fError::Challenge);
@@ -95,7 +95,8 @@ pub fn register<'a>(
     let (public_key, rest) = layout(message.split_at_checked(POINT_LEN))?;
     let (length, rest) = rest.split_first().ok_or(U2fError::Malformed)?;
     let (handle, rest) = layout(rest.split_at_checked(usize::from(*length)))?;
-    let (certificate, signature) = layout(length_of(rest).and_then(|length| rest.split_at_checked(length)))?;
+    let (certificate, signature) =
+        layout(encoded_len(rest).and_then(|length| rest.split_at_checked(length)))?;
     let signer = PublicKey::from_certificate(certificate).ok_or(U2fError::Malformed)?;
     let algorithm: &dyn VerificationAlgorithm = match signer.curve {
         Some(P256) => &ECDSA_P256_SHA256_ASN1,

@@ -5,7 +5,7 @@
 //! Existing libraries generate the challenge and read the clock themselves, which `core` must not do.
 
 mod cbor;
-mod key;
+mod cose_key;
 pub mod origin;
 
 use data_encoding::BASE64URL_NOPAD;
@@ -14,8 +14,8 @@ use sha2::{Digest as _, Sha256};
 
 pub use self::cbor::Malformed;
 use self::cbor::{Item, Reader};
-pub use self::key::Algorithm;
-use self::key::Key;
+pub use self::cose_key::Algorithm;
+use self::cose_key::Key;
 
 /// Maximum size of the client data and the attestation object. Browsers send a few kilobytes.
 const BYTES_MAX: usize = 64 * 1024;
@@ -35,7 +35,7 @@ pub enum WebauthnError {
     ClientData,
     /// A registration response was sent for a login, or vice versa.
     #[error("the response is for a different operation")]
-    Purpose,
+    WrongOperation,
     #[error("the response is for a different challenge")]
     Challenge,
     /// The origin is not allowed, or the request was made in a cross-origin frame.
@@ -118,7 +118,7 @@ impl Requirements<'_> {
         client_data: &[u8],
         object: &'a [u8],
     ) -> Result<Credential<'a>, WebauthnError> {
-        let origin = self.check_client("webauthn.create", client_data)?;
+        let origin = self.check_client_data("webauthn.create", client_data)?;
         let Attestation { format, certificate, authenticator_data } = Attestation::read(object)?;
         let (report, rest) = self.check_authenticator(authenticator_data)?;
         let (credential, flags) = (rest.bytes, rest.flags);
@@ -157,7 +157,7 @@ impl Requirements<'_> {
         authenticator_data: &[u8],
         signature: &[u8],
     ) -> Result<AuthenticatorStatus, WebauthnError> {
-        self.check_client("webauthn.get", client_data)?;
+        self.check_client_data("webauthn.get", client_data)?;
         let (report, rest) = self.check_authenticator(authenticator_data)?;
         if rest.flags & HAS_CREDENTIAL != 0 {
             return Err(WebauthnError::MalformedData);
@@ -169,14 +169,14 @@ impl Requirements<'_> {
     }
 
     /// Validates the client data and returns its origin.
-    fn check_client(&self, purpose: &str, client_data: &[u8]) -> Result<String, WebauthnError> {
+    fn check_client_data(&self, purpose: &str, client_data: &[u8]) -> Result<String, WebauthnError> {
         if client_data.len() > BYTES_MAX {
             return Err(WebauthnError::ClientData);
         }
         let sent: ClientData<'_> =
             serde_json::from_slice(client_data).map_err(|_| WebauthnError::ClientData)?;
         if sent.purpose != purpose {
-            return Err(WebauthnError::Purpose);
+            return Err(WebauthnError::WrongOperation);
         }
         let challenge = BASE64URL_NOPAD.decode(sent.challenge.trim_end_matches('=').as_bytes());
         if challenge.is_ok_and(|challenge| challenge == self.challenge) {

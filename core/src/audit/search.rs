@@ -129,7 +129,7 @@ impl Default for Filter {
 impl Filter {
     /// Matches rows whose `column` matches any of the patterns.
     #[must_use]
-    pub fn is(column: Column, any_of: Vec<Pattern>) -> Self {
+    pub fn matching(column: Column, any_of: Vec<Pattern>) -> Self {
         Self::Is(Condition { column, any_of })
     }
 
@@ -196,7 +196,7 @@ impl<'a> DateMatcher<'a> {
     /// Creates a matcher for a condition on [`Column::Date`].
     #[must_use]
     pub fn new(condition: &'a Condition) -> Self {
-        let unit = |pattern: &Pattern| match pattern.prefix() {
+        let unit = |pattern: &Pattern| match pattern.prefix_len() {
             Some(0..=10) => 86_400_000,
             Some(11..=13) => 3_600_000,
             Some(14..=16) => 60_000,

@@ -1,9 +1,9 @@
 //! Administrator accounts, sessions, API keys, permissions and audit log access.
 
-pub mod accounts;
 pub mod api_key;
-pub mod audit;
+pub mod audit_access;
+pub mod end_all_sessions;
+pub mod local_accounts;
 pub mod own_password;
-pub mod permissions;
+pub mod own_permissions;
 pub mod session;
-pub mod sign_out;

@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_station_is_one_short_line() {
+    fn calling_station_is_sanitized_and_truncated() {
         assert_eq!(CallingStation::new(" \t"), None);
         assert_eq!(CallingStation::new(" 10.0.0.1\n(safe) ").unwrap().as_str(), "10.0.0.1 (safe)");
         assert_eq!(CallingStation::new(&"ä".repeat(500)).unwrap().as_str(), "ä".repeat(126));

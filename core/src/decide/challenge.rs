@@ -24,7 +24,7 @@ pub(crate) struct StoredChallenge {
 
 /// Returns a token's unexpired challenges, newest first, optionally filtered by transaction. They may belong to any
 /// login; use [`origin::answerable`] for those of the current one.
-pub(crate) fn of_token(
+pub(crate) fn unexpired_for_token(
     cx: &mut Context<'_>,
     serial: &Serial,
     token: &TokenV1,
@@ -43,13 +43,13 @@ pub(crate) fn of_token(
 }
 
 /// Returns all stored challenges of a token, newest first, including expired ones.
-pub(crate) fn of_serial(cx: &mut Context<'_>, serial: &Serial) -> Vec<StoredChallenge> {
+pub(crate) fn all_for_token(cx: &mut Context<'_>, serial: &Serial) -> Vec<StoredChallenge> {
     let keys = cx.view.index(&IndexKey::ChallengesOfToken(serial.clone()));
     read(cx, &keys)
 }
 
 /// Returns the challenges of a transaction, newest first, including expired ones.
-pub(crate) fn of_transaction(cx: &mut Context<'_>, transaction: &str) -> Vec<StoredChallenge> {
+pub(crate) fn find_by_transaction(cx: &mut Context<'_>, transaction: &str) -> Vec<StoredChallenge> {
     let keys = cx.view.index(&IndexKey::ChallengesOfTransaction(root_of(transaction)));
     let configuration = cx.view.configuration();
     let mut found = read(cx, &keys);

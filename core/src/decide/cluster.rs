@@ -1,11 +1,11 @@
 //! Cluster operations: membership, keys, backups, upgrades and cleanup.
 
 pub mod audit_signing;
-pub mod backup;
+pub mod backup_audit;
 pub mod bootstrap;
-pub mod janitor;
+pub mod expired_records;
 pub mod key_rotation;
-pub mod membership;
+pub mod node_registry;
 pub mod restore;
 pub mod security_module;
 pub mod upgrade;

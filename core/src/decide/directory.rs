@@ -1,6 +1,6 @@
 //! User lookups. Local administrators come from the replicated state, all other users from external resolvers.
 
-pub(crate) mod account;
+pub(crate) mod account_status;
 pub mod user;
 
 use std::borrow::Cow;
@@ -144,7 +144,7 @@ pub fn search_users(
         record_unavailable(cx, spec);
         return Ok(None);
     };
-    search_in(cx, &resolver, terms)
+    search_resolver(cx, &resolver, terms)
 }
 
 /// Returns true if the search is for an exact login name or id, and so matches few users.
@@ -157,7 +157,7 @@ fn is_narrow_search(terms: &[SearchTerm]) -> bool {
 }
 
 /// Like [`search_users`], but also works with an unsaved resolver definition.
-pub(crate) fn search_in(
+pub(crate) fn search_resolver(
     cx: &mut Context<'_>,
     resolver: &ResolverRef,
     terms: &[SearchTerm],
@@ -276,7 +276,7 @@ fn search_local_admins(cx: &mut Context<'_>, terms: &[SearchTerm]) -> Vec<Arc<Us
 }
 
 fn admin_matches(entry: &UserEntry, term: &SearchTerm) -> bool {
-    let matches = |value: &String| crate::pattern::matches_ignore_case(&term.pattern, value);
+    let matches = |value: &String| crate::wildcard::matches_ignore_case(&term.pattern, value);
     if term.field == "searchTerm" {
         return entry.attributes.values().any(matches);
     }

@@ -13,7 +13,7 @@ use crate::time::UnixMillis;
 use crate::user::{AdminLogin, Owner, PolicyName, RealmName, ResolverName, Serial, TransactionId, UserId};
 
 use crate::decide::directory::user::UserParams;
-use crate::decide::rights::selection::Selection;
+use crate::decide::rights::token_selection::Selection;
 use crate::decide::system::policy::SetPolicy;
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 

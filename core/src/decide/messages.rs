@@ -1,5 +1,5 @@
 //! Messages to users: their content and the outbox.
 
 pub mod compose;
-pub(crate) mod notice;
+pub(crate) mod notifications;
 pub mod outbox;

@@ -1,7 +1,7 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
 use super::auth_context::AuthContext;
-use super::policies::{PolicyTarget, value, value_at};
+use super::policy_lookup::{PolicyTarget, value, value_at};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::{Refusal, Stop};
@@ -26,9 +26,9 @@ pub fn otp_pin_mode(
     if let Some(user) = auth.user {
         let target = PolicyTarget::user(user);
         // Administrators of an upgraded cluster may not know the PIN of their token.
-        let keeps_old_rule =
+        let is_legacy_mode =
             auth.entry == EntryPoint::Admin && !cx.view.configuration().settings.admins_use_token_pin();
-        let mode = if keeps_old_rule {
+        let mode = if is_legacy_mode {
             value(cx, &OTPPIN, target)?
         } else {
             value_at(cx, auth.entry, &OTPPIN, target)?

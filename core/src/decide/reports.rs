@@ -1,4 +1,4 @@
 //! Current and historical token and user counts.
 
-pub mod count;
 pub mod count_history;
+pub mod token_counts;

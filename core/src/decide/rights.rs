@@ -3,14 +3,14 @@
 //! A scope with no active policy is open to all administrators. Once it has one, administrators who match no policy are
 //! denied. Permissions in scope `admin` are per realm; all others are [`system_wide`].
 
-pub mod selection;
 mod system_wide;
-mod upgrade;
+pub mod token_selection;
+mod upgrade_warnings;
 
 use std::collections::BTreeSet;
 
-use self::selection::Selection;
-use super::policies::{PolicyTarget, subject};
+use self::token_selection::Selection;
+use super::policy_lookup::{PolicyTarget, subject};
 use crate::context::Context;
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::{Refusal, Stop};
@@ -24,7 +24,7 @@ use crate::user::{RealmName, Serial};
 
 pub use system_wide::{Permission, Right};
 pub(crate) use system_wide::{has_cluster_right, require};
-pub use upgrade::lost_by_upgrade;
+pub use upgrade_warnings::lost_access_warnings;
 
 pub(crate) fn require_system(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
     require(cx, right.action())
@@ -104,7 +104,7 @@ pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<G
             action: None,
             set_only: true,
             selection: Precedence::Strict,
-            complete: false,
+            all_conditions: false,
         };
         let lookups = actions.iter().map(|action| Lookup { action: Some(action), ..lookup });
         let lookups: Vec<Lookup<'_>> = if actions.is_empty() { vec![lookup] } else { lookups.collect() };
@@ -153,8 +153,9 @@ impl GrantedRealms {
     /// take the token away from the administrators of the others.
     pub(crate) fn check_move(&self, action: &str, token: &TokenV1, realms: &[RealmName]) -> Result<(), Stop> {
         self.check_realmless(action, realms)?;
-        let left = token.realms.iter().find(|realm| !realms.contains(realm) && !self.has_realm(realm));
-        left.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
+        let denied_realm =
+            token.realms.iter().find(|realm| !realms.contains(realm) && !self.has_realm(realm));
+        denied_realm.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
     }
 
     /// Rejects an empty realm list unless the action is granted everywhere, because such a token is valid in all
@@ -174,8 +175,9 @@ impl GrantedRealms {
         let Self::Within { resolvers, .. } = self else { return true };
         let configuration = cx.view.configuration();
         let settings = &configuration.settings;
-        let named = params.parse(settings.split_at_sign()).and_then(|parsed| parsed.realm).or(params.realm());
-        if named.is_none()
+        let named_realm =
+            params.parse(settings.split_at_sign()).and_then(|parsed| parsed.realm).or(params.realm());
+        if named_realm.is_none()
             && !matches!(user, UserResolution::Known(_))
             && let Some(resolver) = params.resolver()
         {
@@ -184,7 +186,9 @@ impl GrantedRealms {
         let realm = match user {
             UserResolution::Known(user) => Some(user.realm.clone()),
             UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => user.realm.clone(),
-            UserResolution::NoUser => named.map(RealmName::normalized).or_else(|| settings.default_realm()),
+            UserResolution::NoUser => {
+                named_realm.map(RealmName::normalized).or_else(|| settings.default_realm())
+            }
         };
         realm.is_some_and(|realm| self.has_realm(&realm))
     }
@@ -226,7 +230,7 @@ pub(crate) fn require_tokens(
 }
 
 /// Requires permission on the target of a forwarding token, because wrong OTPs count against the target.
-pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
+pub(crate) fn require_forward_target(cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
     if cx.session.is_some() {
         return Ok(());
     }
@@ -241,7 +245,11 @@ pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<()
 }
 
 /// Requires permission to change a smart card's PINs, which is the permission to enroll its token.
-pub(crate) fn require_card(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Result<(), Stop> {
+pub(crate) fn require_card_access(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    token: &TokenV1,
+) -> Result<(), Stop> {
     let name = admin::init(token.token_type.name());
     if granted_realms(cx, &[&name, admin::INIT_ETNG])?.has_token(token) {
         return Ok(());
@@ -270,7 +278,7 @@ pub(crate) fn require_selection(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     selection: &Selection,
-    selected: &selection::SelectedTokens,
+    selected: &token_selection::SelectedTokens,
 ) -> Result<(), Stop> {
     let Some(requested) = selection.serial_pattern() else {
         return require_user(cx, action, &selection.user, &selected.user);

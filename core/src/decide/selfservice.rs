@@ -4,12 +4,12 @@
 //! as its session check, so that signing out on one node takes effect on all of them.
 
 pub mod account;
-pub mod change;
+pub mod change_token;
+pub mod claim_token;
 pub mod enroll;
 pub mod login_page;
 pub mod pin_rule;
 mod rights;
 pub mod session;
 pub mod sign_in;
-pub mod unassigned;
-pub mod verify;
+pub mod verify_factor;

@@ -1,6 +1,6 @@
 //! Storage helpers shared by many requests: settings, tokens, sessions, quotas and transaction ids.
 
-pub(crate) mod quota;
+pub(crate) mod message_quota;
 pub(crate) mod secrets;
 pub mod sessions;
 pub(crate) mod settings;

@@ -1,23 +1,23 @@
 //! Token administration: enrolling, finding, changing, importing and removing tokens.
 
-pub mod challenges;
-pub mod copy;
+pub mod copy_pin_or_owner;
 pub mod enroll;
 pub(crate) mod enrollment_policies;
-pub mod find;
+pub mod find_by_otp;
+pub mod get_owner;
 pub mod gettoken;
 pub mod import;
 pub mod invite;
 pub mod lifecycle;
+pub mod list_challenges;
 pub mod losttoken;
-pub mod owner;
 pub(crate) mod pending;
 pub mod resync;
 pub mod revocation;
-pub mod set;
+pub mod set_properties;
 pub mod set_validity;
 pub mod show;
-pub mod smart_card;
+pub mod smart_card_pins;
 pub mod test_otp;
 pub mod token_realm;
 pub mod unpair;

@@ -2,4 +2,4 @@
 
 pub(crate) mod last_access;
 pub mod limits;
-pub mod lock;
+pub mod lockout;

@@ -1,8 +1,8 @@
 //! Resolvers, realms and user lists.
 
-pub mod overview;
 pub mod realm;
 pub mod resolver;
+pub mod resolver_overview;
 pub mod resolver_users;
 pub mod search;
 pub mod userlist;

@@ -4,7 +4,7 @@
 
 use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
 use super::{Field, Role};
-use crate::message::class::ProviderClass;
+use crate::message::provider_class::ProviderClass;
 
 #[must_use]
 pub const fn fields(class: ProviderClass) -> &'static [Field] {
@@ -43,8 +43,8 @@ const HTTP_SMS: &[Field] = &[
     URL,
     USERNAME,
     PASSWORD,
-    Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").or("phone"),
-    Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").or("sms"),
+    Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").with_default("phone"),
+    Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").with_default("sms"),
     Field::new("RETURN_SUCCESS", Text, "Start of a successful response")
         .help("If empty, an error page can count as a success."),
     Field::new("RETURN_FAIL", Text, "Start of a failed response").advanced(),
@@ -52,8 +52,8 @@ const HTTP_SMS: &[Field] = &[
     Field::new("RETURN_FAIL_REGEX", Text, "Pattern of a failed response").advanced(),
     Field::new("PARAMETER", Mapping, "Additional parameters").advanced(),
     HEADERS,
-    Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").or("POST").advanced(),
-    Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), "Authentication").or("basic").advanced(),
+    Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").with_default("POST").advanced(),
+    Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), "Authentication").with_default("basic").advanced(),
     MSISDN,
     PREFIX,
     PROXY,
@@ -70,11 +70,13 @@ const REST_SMS: &[Field] = &[
         .help("For example to or messages[0].to"),
     Field::new("SMS_TEXT_KEY", Text, "Path of the text").help("For example text or messages[0].text"),
     Field::new("TIMEOUT", Text, "Timeout")
-        .or("3,30")
+        .with_default("3,30")
         .advanced()
         .help("In seconds: one number, or two for connecting and for the response."),
     HEADERS,
-    Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication").or("basic").advanced(),
+    Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication")
+        .with_default("basic")
+        .advanced(),
     MSISDN,
     PREFIX,
     PROXY,
@@ -94,9 +96,9 @@ const SMTP_SMS: &[Field] = &[
     Field::new("mailto", Text, "Gateway address")
         .required()
         .help("<phone> is replaced with the number: <phone>@sms.example.com"),
-    Field::new("subject", Text, "Subject").or("[LinOTP]").advanced(),
+    Field::new("subject", Text, "Subject").with_default("[LinOTP]").advanced(),
     Field::new("body", Multiline, "Body")
-        .or("<otp>")
+        .with_default("<otp>")
         .advanced()
         .help("<otp> is replaced with the whole message."),
     Field::new("mailserver_port", Number, "Port").destination().advanced(),
@@ -110,7 +112,7 @@ const SMPP_SMS: &[Field] = &[
         .required()
         .role(Role::Server)
         .help("For example smsc.example.com"),
-    Field::new("port", Number, "Port").destination().or("5100"),
+    Field::new("port", Number, "Port").destination().with_default("5100"),
     Field::new("system_id", Text, "System ID").required().role(Role::Account),
     Field::new("password", Secret, "Password").role(Role::Password),
     Field::new("source_addr", Text, "Sender")
@@ -123,7 +125,7 @@ const SMPP_SMS: &[Field] = &[
     Field::new("source_addr_npi", Number, "Sender's numbering plan").advanced(),
     Field::new("dest_addr_ton", Number, "Recipient's type of number").advanced(),
     Field::new("dest_addr_npi", Number, "Recipient's numbering plan").advanced(),
-    Field::new("target_encoding", Text, "Text encoding").or("ISO8859-1").advanced(),
+    Field::new("target_encoding", Text, "Text encoding").with_default("ISO8859-1").advanced(),
     MSISDN,
     PREFIX,
 ];
@@ -153,7 +155,7 @@ const SMTP_EMAIL: &[Field] = &[
         .role(Role::Account)
         .help("Leave empty if the server needs no login."),
     Field::new("SMTP_PASSWORD", Secret, "Password").role(Role::Password),
-    Field::new("EMAIL_FROM", Text, "Sender address").or("linotp@example.com").role(Role::Sender),
+    Field::new("EMAIL_FROM", Text, "Sender address").with_default("linotp@example.com").role(Role::Sender),
     Field::new("EMAIL_SUBJECT", Text, "Subject").help("Used unless a policy sets one."),
     Field::new("SMTP_PORT", Number, "Port")
         .destination()

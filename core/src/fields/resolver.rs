@@ -49,19 +49,19 @@ const LDAP: &[Field] = &[
         .advanced()
         .help("Maps user fields to LDAP attributes."),
     Field::new("UIDTYPE", Text, "User ID attribute")
-        .or("DN")
+        .with_default("DN")
         .advanced()
         .help("An attribute that never changes, such as entryUUID or objectGUID."),
-    Field::new("EnforceTLS", Switch, "Use STARTTLS").or("True").role(Role::StartTls),
-    Field::new("only_trusted_certs", Switch, "Verify the server certificate").or("True"),
+    Field::new("EnforceTLS", Switch, "Use STARTTLS").with_default("True").role(Role::StartTls),
+    Field::new("only_trusted_certs", Switch, "Verify the server certificate").with_default("True"),
     Field::new("CACERTIFICATE", Multiline, "CA certificate")
         .role(Role::CaCertificate)
         .help("PEM. If empty, each node uses its system trust store."),
-    Field::new("NOREFERRALS", Switch, "Do not follow referrals").or("False").advanced(),
-    Field::new("PROXY", Switch, "The server is an Active Directory proxy").or("False").advanced(),
-    Field::new("TIMEOUT", Text, "Timeout").or("-1").advanced().help("In seconds."),
+    Field::new("NOREFERRALS", Switch, "Do not follow referrals").with_default("False").advanced(),
+    Field::new("PROXY", Switch, "The server is an Active Directory proxy").with_default("False").advanced(),
+    Field::new("TIMEOUT", Text, "Timeout").with_default("-1").advanced().help("In seconds."),
     Field::new("SIZELIMIT", Number, "Size limit")
-        .or("500")
+        .with_default("500")
         .advanced()
         .help("Maximum number of entries that a test requests; 0 for no limit."),
 ];
@@ -85,10 +85,10 @@ const SQL: &[Field] = &[
         .help("Maps user fields to columns; userid and username are required."),
     Field::new("Where", Text, "Filter").advanced().help("An SQL condition that users must meet."),
     Field::new("Limit", Number, "Row limit")
-        .or("1000")
+        .with_default("1000")
         .advanced()
         .help("Maximum number of users in a list; 0 for no limit."),
-    Field::new("Encoding", Text, "Encoding").or("utf-8").advanced(),
+    Field::new("Encoding", Text, "Encoding").with_default("utf-8").advanced(),
     Field::new("CACERTIFICATE", Multiline, "CA certificate")
         .advanced()
         .role(Role::CaCertificate)

@@ -1,7 +1,7 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
+use super::csv_reader::{self, column_name, without_apostrophe};
 use super::normalize::{self, OWNER, PIN, SERIAL};
-use super::table::{self, column_name, without_apostrophe};
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
 
@@ -20,19 +20,19 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
     let mut all: Vec<Assignment> = Vec::new();
     let (mut serial_at, mut login_at, mut pin_at) = (0, 1, Some(2));
     let mut width = None;
-    for row in table::rows(text) {
+    for row in csv_reader::rows(text) {
         let (line_number, cells) = row?;
         let cells = cells?;
         let names = || cells.iter().map(|cell| column_name(cell));
-        let named = |known: &[&str]| names().position(|name| known.contains(&name.as_str()));
+        let find_column = |known: &[&str]| names().position(|name| known.contains(&name.as_str()));
         if all.is_empty()
-            && let (Some(serial), Some(login)) = (named(&SERIAL), named(&OWNER))
+            && let (Some(serial), Some(login)) = (find_column(&SERIAL), find_column(&OWNER))
         {
-            (serial_at, login_at, pin_at) = (serial, login, named(&PIN));
+            (serial_at, login_at, pin_at) = (serial, login, find_column(&PIN));
             width = Some(cells.len());
             continue;
         }
-        if all.is_empty() && width.is_none() && named(&SERIAL).is_some() {
+        if all.is_empty() && width.is_none() && find_column(&SERIAL).is_some() {
             return Err(ImportError::at(line_number, "missing a column named user, login, owner or upn"));
         }
         if cells.iter().all(|cell| cell.is_empty()) {

@@ -1,7 +1,7 @@
 //! Detects the format of a token file from its content.
 
 use super::format::Format;
-use super::xml::Document;
+use super::xml_reader::Document;
 use super::{ParsedTokens, Row, dpw, oath_csv, yubikey_csv};
 use crate::facts::Random;
 use crate::seed::key_bytes;
@@ -16,19 +16,19 @@ const SAMPLE_BYTES: usize = 64 * 1024;
 pub fn detect_format(text: &str) -> Option<Format> {
     let text = text.trim_start_matches('\u{feff}').trim_start();
     if text.starts_with('<') {
-        return xml(text);
+        return detect_xml_format(text);
     }
     let text = sample(text);
     if text.contains("sccAuthenticatorId") {
         return Some(Format::EToken);
     }
     let mut random = Random::new(&[0; 32]);
-    let tried = [
+    let candidates = [
         (Format::OathCsv, oath_csv::parse(text)),
         (Format::YubikeyCsv, yubikey_csv::parse(text, &mut random)),
     ];
     let mut best = (None, 0);
-    for (format, parsed) in tried {
+    for (format, parsed) in candidates {
         let count = parsed.map_or(0, |parsed| count_usable(&parsed));
         if count > best.1 {
             best = (Some(format), count);
@@ -45,7 +45,7 @@ fn sample(text: &str) -> &str {
     end.and_then(|end| text.get(..end)).unwrap_or_default()
 }
 
-fn xml(text: &str) -> Option<Format> {
+fn detect_xml_format(text: &str) -> Option<Format> {
     let mut document = Document::open(text).ok()?;
     if document.root == "Tokens" {
         return Some(Format::SafeNet);
@@ -54,7 +54,7 @@ fn xml(text: &str) -> Option<Format> {
         return None;
     }
     // Encryption keys may precede the tokens.
-    while let Ok(Some(element)) = document.child() {
+    while let Ok(Some(element)) = document.next_child() {
         match element.name.as_str() {
             "Device" => return Some(Format::Feitian),
             "KeyPackage" => return Some(Format::Pskc),

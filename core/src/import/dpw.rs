@@ -1,7 +1,7 @@
 //! Daily password (DPW) token lists: a serial and a secret per line, separated by whitespace.
 
+use super::csv_reader::column_name;
 use super::normalize::is_rounded;
-use super::table::column_name;
 use super::{Device, ImportError, ParsedTokens, Row, lines};
 
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {

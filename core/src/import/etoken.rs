@@ -19,10 +19,10 @@ pub fn parse(text: &str, start_date: &str) -> Result<ParsedTokens, ImportError> 
             entry.1.push_str(more);
             continue;
         }
-        block.line(&entry, start, &mut parsed)?;
+        block.add_line(&entry, start, &mut parsed)?;
         entry = (line_number, line.to_owned());
     }
-    block.line(&entry, start, &mut parsed)?;
+    block.add_line(&entry, start, &mut parsed)?;
     block.finish(&mut parsed)?;
     Ok(parsed)
 }
@@ -51,7 +51,7 @@ struct Block {
 
 impl Block {
     /// Adds a line. A blank line ends the token, and so does the next serial.
-    fn line(
+    fn add_line(
         &mut self,
         (line_number, line): &(usize, String),
         start: i64,
@@ -127,10 +127,10 @@ impl Block {
 
     /// Adds the block's token, unless the block contains only comments.
     fn finish(self, parsed: &mut ParsedTokens) -> Result<(), ImportError> {
-        if self.line_number == 0 { Ok(()) } else { parsed.add_result(self.row()) }
+        if self.line_number == 0 { Ok(()) } else { parsed.add_result(self.into_row()) }
     }
 
-    fn row(self) -> Result<Row, ImportError> {
+    fn into_row(self) -> Result<Row, ImportError> {
         let Self { line_number, serial, key, kind, rest, problem } = self;
         if let Some(problem) = problem {
             return Err(problem);

@@ -86,11 +86,15 @@ pub fn read(
         Format::Dpw => dpw::parse(text),
         Format::EToken => etoken::parse(text, &options.start_date),
     }?;
-    Ok(if format == Format::YubikeyCsv { without_overwritten(parsed) } else { without_duplicates(parsed) })
+    Ok(if format == Format::YubikeyCsv {
+        drop_overwritten_slots(parsed)
+    } else {
+        drop_duplicate_serials(parsed)
+    })
 }
 
 /// Keeps the last row for each slot. Marks keys that share a serial but have different public IDs.
-fn without_overwritten(mut parsed: ParsedTokens) -> ParsedTokens {
+fn drop_overwritten_slots(mut parsed: ParsedTokens) -> ParsedTokens {
     let slot = |row: &Row| {
         let public_id = row.identity.as_ref().map(|identity| identity.public_id.clone());
         (row.serial().to_owned(), public_id)
@@ -134,24 +138,24 @@ fn without_overwritten(mut parsed: ParsedTokens) -> ParsedTokens {
 }
 
 /// Keeps the first token for each serial. Works in place, because there may be a million rows.
-fn without_duplicates(mut parsed: ParsedTokens) -> ParsedTokens {
+fn drop_duplicate_serials(mut parsed: ParsedTokens) -> ParsedTokens {
     let mut by_serial: Vec<(usize, &Row)> = parsed.rows.iter().enumerate().collect();
     by_serial.sort_by_key(|(_, row)| row.serial());
-    let mut repeated: BTreeMap<usize, ImportError> = BTreeMap::new();
+    let mut duplicates: BTreeMap<usize, ImportError> = BTreeMap::new();
     for same in by_serial.chunk_by(|(_, one), (_, other)| one.serial() == other.serial()) {
         let [(_, first), others @ ..] = same else { continue };
         for (index, row) in others {
             let problem =
                 format!("the serial {} already appears on line {}", row.serial(), first.line_number);
-            repeated.insert(*index, ImportError::at(row.line_number, problem));
+            duplicates.insert(*index, ImportError::at(row.line_number, problem));
         }
     }
     let mut index = 0;
     parsed.rows.retain(|_| {
         index += 1;
-        !repeated.contains_key(&(index - 1))
+        !duplicates.contains_key(&(index - 1))
     });
-    for error in repeated.into_values() {
+    for error in duplicates.into_values() {
         parsed.fail(error);
     }
     parsed

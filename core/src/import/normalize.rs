@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use data_encoding::{BASE32_NOPAD, Encoding, HEXLOWER};
 use zeroize::Zeroizing;
 
-use super::table::{column_name, is_spreadsheet_error, without_apostrophe};
+use super::csv_reader::{column_name, is_spreadsheet_error, without_apostrophe};
 use crate::secret::SecretText;
 
 pub(super) const SERIAL: [&str; 7] =
@@ -78,7 +78,7 @@ pub(crate) fn is_rounded(text: &str) -> bool {
 const THOUSANDS: [char; 5] = [',', '\'', '\u{2019}', '\u{a0}', '\u{202f}'];
 
 /// Returns true for an integer with spreadsheet formatting, such as `1,001` or `1001.0`.
-pub(crate) fn is_formatted(text: &str) -> bool {
+pub(crate) fn is_formatted_number(text: &str) -> bool {
     let is_grouped = |separator: char| {
         let mut groups = text.split(separator);
         let has_valid_start = groups.next().is_some_and(|first| first.len() <= 3 && is_number(first));
@@ -103,7 +103,7 @@ fn is_number(text: &str) -> bool {
 
 /// Returns the PIN in a cell, or an error if a spreadsheet has mangled it.
 pub(super) fn pin(cell: &str) -> Result<&str, &'static str> {
-    if is_spreadsheet_error(cell) || is_rounded(cell) || is_formatted(cell) {
+    if is_spreadsheet_error(cell) || is_rounded(cell) || is_formatted_number(cell) {
         return Err("a spreadsheet has changed the PIN: format the column as text");
     }
     Ok(without_apostrophe(cell))
@@ -134,14 +134,14 @@ mod tests {
         let hex = "3132333435363738393031323334353637383930";
         let grouped = "3132 3334-3536 3738\u{a0}3930 3132 3334 3536 3738 3930";
         let base32 = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
-        let written = |text: &str| seed(text, false).unwrap().expose().to_owned();
+        let normalize = |text: &str| seed(text, false).unwrap().expose().to_owned();
         for text in [hex, grouped, base32, &base32.to_lowercase(), "GEZD GNBV GY3T QOJQ GEZD GNBV GY3T QOJQ"]
         {
-            assert_eq!(written(text), hex, "{text}");
+            assert_eq!(normalize(text), hex, "{text}");
         }
-        assert_eq!(written(&format!("0x{hex}")), hex);
-        assert_eq!(written("not a seed!"), "not a seed!");
-        assert_eq!(written("313"), "313");
+        assert_eq!(normalize(&format!("0x{hex}")), hex);
+        assert_eq!(normalize("not a seed!"), "not a seed!");
+        assert_eq!(normalize("313"), "313");
         assert_eq!(seed("ABCDEF23", true).unwrap().expose(), "004432175b");
         // Microsoft Entra's example: 26 characters encode 16 bytes plus two bits.
         assert_eq!(seed("2234567abcdef2234567abcdef", true).unwrap().expose().len(), 32);
@@ -156,7 +156,7 @@ mod tests {
     #[test]
     fn detects_spreadsheet_number_formatting() {
         for number in ["1,001", "1001.0", "1001,00", "1'001'001", "12\u{a0}345"] {
-            assert!(is_formatted(number), "{number}");
+            assert!(is_formatted_number(number), "{number}");
         }
         for name in [
             "1001",
@@ -172,7 +172,7 @@ mod tests {
             "100",
             "1001 001",
         ] {
-            assert!(!is_formatted(name), "{name}");
+            assert!(!is_formatted_number(name), "{name}");
         }
     }
 }

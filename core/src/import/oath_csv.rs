@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use super::table::{self, column_name, without_apostrophe};
+use super::csv_reader::{self, column_name, without_apostrophe};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_by_length, normalize};
 use crate::record::TokenType;
 
@@ -111,7 +111,7 @@ impl Columns {
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
     let mut columns = DEFAULT_COLUMNS;
-    for row in table::rows(text) {
+    for row in csv_reader::rows(text) {
         let Some((line_number, cells)) = parsed.cells(row?) else { continue };
         if parsed.rows.is_empty()
             && let Some(named) = Columns::from_header(&cells)
@@ -128,7 +128,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         }
         let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
         let serial = cell(columns.serial);
-        if table::is_spreadsheet_error(serial) {
+        if csv_reader::is_spreadsheet_error(serial) {
             parsed
                 .fail(ImportError::at(line_number, "the serial number column contains a spreadsheet error"));
             continue;
@@ -158,7 +158,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
                 continue;
             }
         };
-        parsed.add_result(token(line_number, kind, &columns, &cell))?;
+        parsed.add_result(parse_token(line_number, kind, &columns, &cell))?;
     }
     Ok(parsed)
 }
@@ -172,7 +172,7 @@ fn token_type(name: &str, columns: &Columns) -> Option<&'static str> {
     }
 }
 
-fn token<'c>(
+fn parse_token<'c>(
     line_number: usize,
     kind: &'static str,
     columns: &Columns,
@@ -186,7 +186,7 @@ fn token<'c>(
             "a spreadsheet has rounded the serial number: format the column as text",
         ));
     }
-    if normalize::is_formatted(serial) {
+    if normalize::is_formatted_number(serial) {
         return Err(ImportError::at(
             line_number,
             "a spreadsheet has formatted the serial number: format the column as text",
@@ -208,24 +208,24 @@ fn token<'c>(
     if kind == "ocra2" {
         token.ocra_suite = Some(length.into());
     } else {
-        token.otplen = Some(number(line_number, ImportProblem::InvalidOtpLength, length, 6)?);
+        token.otplen = Some(parse_number(line_number, ImportProblem::InvalidOtpLength, length, 6)?);
     }
     if kind == "totp" {
-        token.time_step = Some(number(line_number, ImportProblem::InvalidTimeStep, step, 30)?);
+        token.time_step = Some(parse_number(line_number, ImportProblem::InvalidTimeStep, step, 30)?);
     }
-    let named = cell(columns.hash);
-    let hash = if named.is_empty() && columns.is_entra {
+    let hash_name = cell(columns.hash);
+    let hash = if hash_name.is_empty() && columns.is_entra {
         "sha1"
-    } else if named.is_empty() {
+    } else if hash_name.is_empty() {
         hash_by_length(token.seed.expose().len())
     } else {
         let unknown = || ImportError::at(line_number, ImportProblem::UnknownHash);
         // Non-OATH tokens do not use a hash.
-        normalize::hash(named).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
+        normalize::hash(hash_name).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
     };
     token.hashlib = Some(Cow::Borrowed(hash));
     let owner = cell(columns.owner);
-    if table::is_spreadsheet_error(owner) {
+    if csv_reader::is_spreadsheet_error(owner) {
         return Err(ImportError::at(line_number, "the user column contains a spreadsheet error"));
     }
     let pin = normalize::pin(cell(columns.pin)).map_err(|problem| ImportError::at(line_number, problem))?;
@@ -235,7 +235,7 @@ fn token<'c>(
             step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
         }
         "" => None,
-        counter => Some(number(line_number, "the counter is not a number".into(), counter, 0)?),
+        counter => Some(parse_number(line_number, "the counter is not a number".into(), counter, 0)?),
     };
     Ok(Row { line_number, token, counter, identity: None })
 }
@@ -249,7 +249,7 @@ fn looks_like_seed(text: &str) -> bool {
             && !text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-fn number<T: std::str::FromStr>(
+fn parse_number<T: std::str::FromStr>(
     line_number: usize,
     problem: ImportProblem,
     text: &str,

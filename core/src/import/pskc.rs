@@ -7,7 +7,7 @@ use hmac::{Hmac, Mac};
 use sha1::Sha1;
 use zeroize::Zeroizing;
 
-use super::xml::{Document, Element};
+use super::xml_reader::{Document, Element};
 use super::{Device, ImportError, ParsedTokens, Row, normalize};
 use crate::algo::cbc::{decrypt, strip_padding};
 use crate::algo::pbkdf2::{self, ITERATIONS_MAX, LENGTH_MAX};
@@ -60,7 +60,7 @@ impl Parser<'_> {
         }
         let mut parsed = ParsedTokens::default();
         let mut packages = 0_usize;
-        while let Some(element) = document.child()? {
+        while let Some(element) = document.next_child()? {
             match element.name.as_str() {
                 "EncryptionKey" => {
                     let encryption = self.encryption_key(&element)?;
@@ -69,7 +69,7 @@ impl Parser<'_> {
                 "MACMethod" => self.set_mac_key(&element)?,
                 name if name == self.package => {
                     packages += 1;
-                    if let Some(row) = self.package(&mut parsed, &element).transpose() {
+                    if let Some(row) = self.parse_package(&mut parsed, &element).transpose() {
                         parsed.add_result(row)?;
                     }
                 }
@@ -106,7 +106,8 @@ impl Parser<'_> {
         if !is_algorithm(element, "#hmac-sha1") {
             return Err(error("the MAC algorithm is not hmac-sha1"));
         }
-        let method = element.find("MACKey/EncryptionMethod").ok_or_else(|| error("the MACKey element is missing"))?;
+        let method =
+            element.find("MACKey/EncryptionMethod").ok_or_else(|| error("the MACKey element is missing"))?;
         if !is_aes(method) {
             return Err(error("the MAC key is not encrypted with AES in CBC mode"));
         }
@@ -118,7 +119,11 @@ impl Parser<'_> {
     }
 
     /// Parses a key package. Returns `None` if it was skipped.
-    fn package(&self, parsed: &mut ParsedTokens, element: &Element) -> Result<Option<Row>, ImportError> {
+    fn parse_package(
+        &self,
+        parsed: &mut ParsedTokens,
+        element: &Element,
+    ) -> Result<Option<Row>, ImportError> {
         let line_number = element.line;
         let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
         let key = element.child("Key").ok_or_else(|| error("the token has no Key"))?;
@@ -197,9 +202,9 @@ impl Parser<'_> {
         if method.is_some_and(|method| !is_aes(method)) {
             return Err(error("the secret is not encrypted with AES in CBC mode"));
         }
-        let sent = base64_at(key, "Data/Secret/ValueMAC")?.unwrap_or_default();
+        let value_mac = base64_at(key, "Data/Secret/ValueMAC")?.unwrap_or_default();
         let mac: Hmac<Sha1> = keyed_mac(mac_key);
-        if !constant_time_eq(&mac.chain_update(&*cipher).finalize().into_bytes(), &sent) {
+        if !constant_time_eq(&mac.chain_update(&*cipher).finalize().into_bytes(), &value_mac) {
             return Err(error(&format!("The MAC value for {serial} does not fit: a wrong key or password")));
         }
         let plain = decrypt(&keys.encryption, &cipher).map_err(|problem| error(&problem.to_string()))?;
@@ -221,8 +226,10 @@ fn derive(
     if !(6..=64).contains(&password.len()) || !password.is_ascii() {
         return Err(error("the password must have 6 to 64 ASCII characters"));
     }
-    let parameters = method.child("PBKDF2-params").ok_or_else(|| error("the PBKDF2-params element is missing"))?;
-    let salt = base64_at(parameters, "Salt/Specified")?.ok_or_else(|| error("the Salt/Specified element is missing"))?;
+    let parameters =
+        method.child("PBKDF2-params").ok_or_else(|| error("the PBKDF2-params element is missing"))?;
+    let salt = base64_at(parameters, "Salt/Specified")?
+        .ok_or_else(|| error("the Salt/Specified element is missing"))?;
     let number = |name| number_at(parameters, name)?.ok_or_else(|| error(&format!("there is no {name}")));
     let (iterations, length) = (number("IterationCount")?, number("KeyLength")?);
     let iterations = u32::try_from(iterations).ok().filter(|count| (1..=ITERATIONS_MAX).contains(count));
@@ -238,12 +245,13 @@ fn derive(
     }
 }
 
-type Derive = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
+type KdfFn = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
 
 /// Selects the PBKDF2 variant, HMAC-SHA-1 by default. The error is the unsupported name.
-fn select_prf(parameters: &Element) -> Result<Derive, String> {
-    let named = parameters.child("PRF").and_then(|prf| prf.attribute("Algorithm")).unwrap_or_default().trim();
-    let name = named.rsplit(['#', ':']).next().unwrap_or_default();
+fn select_prf(parameters: &Element) -> Result<KdfFn, String> {
+    let algorithm =
+        parameters.child("PRF").and_then(|prf| prf.attribute("Algorithm")).unwrap_or_default().trim();
+    let name = algorithm.rsplit(['#', ':']).next().unwrap_or_default();
     match name.to_ascii_lowercase().as_str() {
         "" | "hmac-sha1" => Ok(pbkdf2::with_sha1),
         "hmac-sha256" => Ok(pbkdf2::with_sha256),

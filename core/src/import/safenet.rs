@@ -1,7 +1,7 @@
 //! `SafeNet` and Aladdin XML.
 
 use super::device::intern;
-use super::xml::Document;
+use super::xml_reader::Document;
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, normalize};
 
 /// Reads a file. `hashlib` overrides the hash of all tokens, unless it is `auto`.
@@ -11,7 +11,7 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
         return Err(document.error("No toplevel element Tokens"));
     }
     let mut parsed = ParsedTokens::default();
-    while let Some(element) = document.child()? {
+    while let Some(element) = document.next_child()? {
         if element.name != "Token" {
             continue;
         }

@@ -1,6 +1,6 @@
 //! The two CSV dialects of Yubico's tools.
 
-use super::table::{self, column_name};
+use super::csv_reader::{self, column_name};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
 use crate::algo::yubikey::decode_modhex;
 use crate::facts::Random;
@@ -8,7 +8,7 @@ use crate::facts::Random;
 /// Parses a file. Keys without a public ID get a random serial number.
 pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
-    for row in table::rows(text) {
+    for row in csv_reader::rows(text) {
         let Some((line_number, cells)) = parsed.cells(row?) else { continue };
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
         let [kind, second, third, fourth, _, sixth, ..] = *columns.as_slice() else {
@@ -16,15 +16,15 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
             continue;
         };
         if !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_digit()) {
-            yubico(&mut parsed, line_number, kind, [second, third, fourth])?;
+            parse_yubico_row(&mut parsed, line_number, kind, [second, third, fourth])?;
             continue;
         }
-        let number = || number_of(fourth);
+        let number = || public_id_number(fourth);
         match column_name(kind).as_str() {
             "yubicootp" => {
                 let serial = format!("UBAM{:08}_{third}", number().unwrap_or_else(|| random_number(random)));
                 let identity = identity("UBAM", fourth, third);
-                parsed.add(Row { identity, ..aes(line_number, &serial, fourth, sixth) })?;
+                parsed.add(Row { identity, ..aes_row(line_number, &serial, fourth, sixth) })?;
             }
             "oathhotp" => {
                 let serial = format!("UBOM{:08}_{third}", number().unwrap_or_else(|| random_number(random)));
@@ -46,7 +46,7 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
 }
 
 /// Parses a row in Yubico's format: `serial, public id, private id, key, access code, date`.
-fn yubico(
+fn parse_yubico_row(
     parsed: &mut ParsedTokens,
     line_number: usize,
     serial: &str,
@@ -59,13 +59,13 @@ fn yubico(
             row.otplen = Some(6);
             parsed.add(Row { line_number, token: row, counter: None, identity: None })?;
         }
-        _ => parsed.add(aes(line_number, &format!("UBAM{serial}_X"), public_id, key))?,
+        _ => parsed.add(aes_row(line_number, &format!("UBAM{serial}_X"), public_id, key))?,
     }
     Ok(())
 }
 
 /// Builds the row for a key in AES mode, with the public ID as its description.
-fn aes(line_number: usize, serial: &str, public_id: &str, key: &str) -> Row {
+fn aes_row(line_number: usize, serial: &str, public_id: &str, key: &str) -> Row {
     let mut row = Device::new("yubikey", serial, key);
     row.otplen = u32::try_from(public_id.chars().count()).ok().map(|length| length.saturating_add(32));
     row.description = Some(public_id.to_owned().into());
@@ -81,7 +81,7 @@ fn identity(prefix: &str, public_id: &str, slot: &str) -> Option<Box<YubikeyIden
 }
 
 /// Returns the first four bytes of a public ID as a number.
-fn number_of(public_id: &str) -> Option<u32> {
+fn public_id_number(public_id: &str) -> Option<u32> {
     let bytes = decode_modhex(&public_id.to_ascii_lowercase()).filter(|bytes| !bytes.is_empty())?;
     Some(bytes.iter().take(4).fold(0, |number, byte| number << 8 | u32::from(*byte)))
 }
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn broken_numbers_fail_their_row_only() {
+    fn invalid_number_fails_only_its_row() {
         let text = "OATH-HOTP,d,1,cccccccc,,00,,,0,0,0,six\nOATH-HOTP,d,2,cccccccc,,00,,,0,0,0,8";
         let parsed = parse(text, &mut Random::new(&[1; 32])).unwrap();
         let problem = parsed.failed.first().unwrap().to_string();

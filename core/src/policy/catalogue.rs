@@ -10,7 +10,7 @@ pub mod authentication;
 pub mod authorization;
 pub mod cluster;
 pub mod enrollment;
-mod pending;
+mod not_implemented;
 pub mod selfservice;
 
 use std::marker::PhantomData;
@@ -18,7 +18,7 @@ use std::marker::PhantomData;
 use super::scope::Scope;
 use super::value::ValueType;
 
-pub use pending::Feature;
+pub use not_implemented::Feature;
 
 /// A policy action whose value is read as a `T`.
 #[derive(Debug)]
@@ -66,7 +66,7 @@ impl Definition {
     /// Returns the unimplemented feature that this action depends on, if any.
     #[must_use]
     pub fn missing_feature(&self) -> Option<Feature> {
-        pending::feature(self.scope, self.name)
+        not_implemented::feature(self.scope, self.name)
     }
 }
 
@@ -177,7 +177,7 @@ mod tests {
 
     #[test]
     fn pending_actions_are_defined() {
-        for (scope, name) in pending::names() {
+        for (scope, name) in not_implemented::names() {
             assert!(definitions(scope).any(|definition| definition.name == name), "{scope}/{name}");
         }
     }

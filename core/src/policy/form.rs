@@ -54,12 +54,12 @@ pub fn to_action_string(
     previous: &str,
     actions: &[Entry],
 ) -> Result<String, UnquotableValue> {
-    let mut kept: Vec<(Entry, &str)> = Vec::new();
+    let mut previous_items: Vec<(Entry, &str)> = Vec::new();
     for piece in split(previous).unwrap_or_default() {
         let entry = entries(scope, piece.text).unwrap_or_default().pop();
-        kept.extend(entry.map(|entry| (entry, piece.text.trim())));
+        previous_items.extend(entry.map(|entry| (entry, piece.text.trim())));
     }
-    let texts = actions.iter().map(|entry| match kept.iter().find(|(known, _)| known == entry) {
+    let texts = actions.iter().map(|entry| match previous_items.iter().find(|(known, _)| known == entry) {
         Some((_, text)) => Ok((*text).to_owned()),
         None => item(scope, entry),
     });

@@ -187,7 +187,7 @@ impl<'a> Reader<'a> {
     }
 
     fn multiline(&mut self, first: &'a str, quotes: &str) -> Result<String, ImportError> {
-        let opened = self.line;
+        let start_line = self.line;
         let mut value = String::new();
         let mut line = first;
         loop {
@@ -197,7 +197,7 @@ impl<'a> Reader<'a> {
             }
             value.push_str(line);
             value.push('\n');
-            line = self.next_line().ok_or(ImportError::Quotes(opened))?;
+            line = self.next_line().ok_or(ImportError::Quotes(start_line))?;
         }
     }
 
@@ -247,7 +247,7 @@ fn without_comment(text: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::text_file::decode_text;
+    use crate::text_encoding::decode_text;
     use crate::user::PolicyName;
     use std::sync::Arc;
 
@@ -263,7 +263,7 @@ action = 'smstext="Hello, <otp>", otppin=1'
 scope = authentication
 "#;
 
-    fn one(file: &str) -> PolicyV1 {
+    fn import_single(file: &str) -> PolicyV1 {
         let policies = import(file).unwrap_or_else(|error| panic!("{file}: {error}"));
         assert_eq!(policies.len(), 1);
         policies.into_iter().next().unwrap().1
@@ -271,7 +271,7 @@ scope = authentication
 
     #[test]
     fn a_policy_with_all_columns_is_read() {
-        let policy = one(EXAMPLE);
+        let policy = import_single(EXAMPLE);
         assert_eq!(&*policy.realm, "r1,r2");
         assert_eq!(&*policy.client, "10.0.0.0/8, -10.1.1.1");
         assert_eq!(&*policy.action, "smstext=\"Hello, <otp>\", otppin=1");
@@ -309,7 +309,7 @@ scope = authentication
             };
             let before = compiled("p", record);
             let file = export([&before]);
-            assert_eq!(compiled("p", one(&file)).fields, before.fields, "{file}");
+            assert_eq!(compiled("p", import_single(&file)).fields, before.fields, "{file}");
         }
         assert_eq!(export([]), "");
     }
@@ -318,11 +318,14 @@ scope = authentication
     fn missing_values_get_defaults() {
         let file = "# policies\n[a]\r\naction = max_count_dpw=3 # three\nscope = gettoken\nclient = None\n\
                     realm = \"\"\nuser = \"local:\", koelbel\n";
-        let policy = one(file);
+        let policy = import_single(file);
         assert_eq!(&*policy.action, "max_count_dpw=3");
         assert_eq!((&*policy.client, &*policy.realm, &*policy.user), ("None", "*", "local:, koelbel"));
         assert_eq!((&*policy.active, &*policy.time), ("True", "*"));
-        assert_eq!(&*one("[a]\naction = otppin=1, autosms\nscope=x\nrealm = r1, r2").realm, "r1, r2");
+        assert_eq!(
+            &*import_single("[a]\naction = otppin=1, autosms\nscope=x\nrealm = r1, r2").realm,
+            "r1, r2"
+        );
     }
 
     /// Ignoring `Realm` or `Active` would make the policy apply to all users.
@@ -331,7 +334,7 @@ scope = authentication
         for active in ["False", "false", "no", "OFF", "0"] {
             let file =
                 format!("[a]\nAction = otppin=1\nSCOPE = x\nRealm = office\nUser = eve\nActive = {active}\n");
-            let policy = one(&file);
+            let policy = import_single(&file);
             assert_eq!(
                 (&*policy.realm, &*policy.user, &*policy.active),
                 ("office", "eve", "False"),
@@ -352,12 +355,12 @@ scope = authentication
         let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
             text.encode_utf16().flat_map(bytes).collect()
         };
-        let marked = format!("\u{feff}{plain}");
+        let with_bom = format!("\u{feff}{plain}");
         for (file, expected_error) in [
             (plain.as_bytes().to_vec(), "plain"),
-            (marked.clone().into_bytes(), "with a BOM"),
-            (utf16(&marked, u16::to_le_bytes), "UTF-16, little endian"),
-            (utf16(&marked, u16::to_be_bytes), "UTF-16, big endian"),
+            (with_bom.clone().into_bytes(), "with a BOM"),
+            (utf16(&with_bom, u16::to_le_bytes), "UTF-16, little endian"),
+            (utf16(&with_bom, u16::to_be_bytes), "UTF-16, big endian"),
             (utf16(plain, u16::to_le_bytes), "UTF-16 without a BOM"),
             (utf16(plain, u16::to_be_bytes), "UTF-16 without a BOM, big endian"),
             (plain.replace('\n', "\r\n").into_bytes(), "Windows"),

@@ -11,8 +11,8 @@ use super::scope::Scope;
 use super::set::{ColumnError, Policy, PolicySet};
 use super::value::ActionValue;
 use crate::decision::{Refusal, Stop};
+use crate::time_zone::WallTime;
 use crate::user::{PolicyName, UserEntry};
-use crate::zone::WallTime;
 
 /// The user lookups that conditions need.
 pub trait Directory {
@@ -79,8 +79,8 @@ impl Identity<'_> {
         directory: &mut dyn Directory,
         test: impl Fn(&UserEntry) -> bool,
     ) -> Result<bool, Stop> {
-        let own = resolver.is_none_or(|name| self.resolver == Some(name));
-        if own && let Some(entry) = self.entry {
+        let is_own_resolver = resolver.is_none_or(|name| self.resolver == Some(name));
+        if is_own_resolver && let Some(entry) = self.entry {
             return Ok((resolver.is_some() || self.realm.is_some()) && test(entry));
         }
         let Some(name) = resolver.or(self.resolver.filter(|_| self.realm.is_some())) else {
@@ -180,14 +180,20 @@ pub struct Lookup<'a> {
     /// Which of the matching policies are returned.
     pub selection: Precedence,
     /// Also compares the conditions that the scope ignores.
-    pub complete: bool,
+    pub all_conditions: bool,
 }
 
 impl<'a> Lookup<'a> {
     /// Selects the most specific policies that contain `action`, regardless of its value.
     #[must_use]
     pub const fn strict(scope: Scope, action: &'a str) -> Self {
-        Self { scope, action: Some(action), set_only: false, selection: Precedence::Strict, complete: false }
+        Self {
+            scope,
+            action: Some(action),
+            set_only: false,
+            selection: Precedence::Strict,
+            all_conditions: false,
+        }
     }
 }
 
@@ -303,7 +309,7 @@ impl PolicySet {
         subject: &Subject<'_>,
         directory: &mut dyn Directory,
     ) -> Result<Vec<(Arc<Policy>, Applicability)>, Stop> {
-        let mut explained = Vec::new();
+        let mut explanations = Vec::new();
         let mut matches = Vec::new();
         for policy in self.iter().filter(|policy| policy.is_relevant_to(lookup)) {
             let applicability = if policy.fields.active {
@@ -323,7 +329,7 @@ impl PolicySet {
             } else {
                 Applicability::Inactive
             };
-            explained.push((policy.clone(), applicability));
+            explanations.push((policy.clone(), applicability));
         }
         let stages: [(Column, SpecificityFn); 3] = [
             (Column::User, |found| found.user),
@@ -336,13 +342,13 @@ impl PolicySet {
             for name in before {
                 let hidden = !matches.iter().any(|found| found.policy.name == name);
                 if let Some((_, applicability)) =
-                    explained.iter_mut().find(|(policy, _)| hidden && policy.name == name)
+                    explanations.iter_mut().find(|(policy, _)| hidden && policy.name == name)
                 {
                     *applicability = Applicability::Overridden(column);
                 }
             }
         }
-        Ok(explained)
+        Ok(explanations)
     }
 
     /// Returns true if any active policy sets the action, for any user.
@@ -429,14 +435,14 @@ impl Policy {
             return Ok(Err(Column::Action));
         }
         let ignored = lookup.scope.ignored_conditions();
-        let realm = match subject.realm.filter(|_| lookup.complete || !ignored.realm) {
+        let realm = match subject.realm.filter(|_| lookup.all_conditions || !ignored.realm) {
             None => None,
             Some(realm) => match self.realm.specificity(realm) {
                 None => return Ok(Err(Column::Realm)),
                 class => class,
             },
         };
-        let client = match subject.client.filter(|_| lookup.complete || !ignored.client) {
+        let client = match subject.client.filter(|_| lookup.all_conditions || !ignored.client) {
             None => None,
             Some(client) => match self
                 .client

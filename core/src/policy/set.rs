@@ -9,7 +9,7 @@ use super::condition::client::{ClientCondition, InvalidClient};
 use super::condition::realm::RealmCondition;
 use super::condition::time::{InvalidTime, TimeCondition};
 use super::condition::user::{InvalidUser, UserCondition};
-use super::radius::RadiusReply;
+use super::radius_reply::RadiusReply;
 use super::scope::Scope;
 use super::value::ActionValue as _;
 use crate::record::PolicyV1;
@@ -171,7 +171,7 @@ struct ScopeIndex {
 }
 
 impl ScopeIndex {
-    fn of(active: Vec<Arc<Policy>>) -> Self {
+    fn new(active: Vec<Arc<Policy>>) -> Self {
         let mut keys: BTreeMap<Box<str>, Vec<Arc<Policy>>> = BTreeMap::new();
         for items in active.iter().filter_map(|policy| policy.items.as_ref().ok()) {
             for (key, _) in items.iter() {
@@ -209,17 +209,17 @@ impl PolicySet {
         let compile = |(name, record): (PolicyName, Arc<PolicyV1>)| {
             (name.clone(), Arc::new(Policy::compile(name, record)))
         };
-        Self::of(records.into_iter().map(compile).collect())
+        Self::from_policies(records.into_iter().map(compile).collect())
     }
 
-    fn of(all: BTreeMap<PolicyName, Arc<Policy>>) -> Self {
+    fn from_policies(all: BTreeMap<PolicyName, Arc<Policy>>) -> Self {
         let mut active: BTreeMap<Scope, Vec<Arc<Policy>>> = BTreeMap::new();
         for policy in all.values().filter(|policy| policy.fields.active) {
             if let Some(scope) = policy.scope {
                 active.entry(scope).or_default().push(policy.clone());
             }
         }
-        let scopes = active.into_iter().map(|(scope, list)| (scope, ScopeIndex::of(list))).collect();
+        let scopes = active.into_iter().map(|(scope, list)| (scope, ScopeIndex::new(list))).collect();
         Self { all, scopes }
     }
 
@@ -233,7 +233,7 @@ impl PolicySet {
                 None => all.remove(name),
             };
         }
-        Self::of(all)
+        Self::from_policies(all)
     }
 
     #[must_use]

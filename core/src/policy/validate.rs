@@ -5,7 +5,7 @@ use super::catalogue::authentication::AUTH_CACHE;
 use super::catalogue::authorization::RADIUS_REPLY;
 use super::catalogue::{self, AllowedValues, Definition, admin};
 use super::condition::time::{self, InvalidTime};
-use super::radius::RadiusReply;
+use super::radius_reply::RadiusReply;
 use super::scope::Scope;
 use super::set::{Policy, none_as_empty};
 use super::value::{ActionValue, AuthCache, IntOrDuration, ValueType, words};
@@ -63,11 +63,11 @@ pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
 /// A string or set action without a value is always rejected. Action names and values are only checked if `strict` is
 /// set, which follows the `policy_action_validation` setting.
 pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(), InvalidAction> {
-    let known = Scope::find(scope);
-    if strict && known.is_none() && !is_misspelled(scope, items) {
+    let known_scope = Scope::find(scope);
+    if strict && known_scope.is_none() && !is_misspelled_scope(scope, items) {
         return Err(InvalidAction::Scope(scope.into()));
     }
-    let Some(scope) = known else { return Ok(()) };
+    let Some(scope) = known_scope else { return Ok(()) };
     if matches!(scope, Scope::Ocra | Scope::Ocra2) {
         return Ok(());
     }
@@ -75,26 +75,26 @@ pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(),
 }
 
 /// Checks one action, as [`check_actions`] does.
-pub fn check_action(scope: Scope, key: &str, written: &RawValue, strict: bool) -> Result<(), InvalidAction> {
+pub fn check_action(scope: Scope, key: &str, raw: &RawValue, strict: bool) -> Result<(), InvalidAction> {
     let Some(definition) = catalogue::find(scope, key) else {
         if strict && !is_known_without_definition(scope, key) {
             return Err(InvalidAction::Unknown { scope, action: key.into() });
         }
         return Ok(());
     };
-    if *written == RawValue::On && matches!(definition.kind, ValueType::Text | ValueType::Set) {
+    if *raw == RawValue::On && matches!(definition.kind, ValueType::Text | ValueType::Set) {
         return Err(InvalidAction::MissingValue(definition.name));
     }
-    check_grammar(definition.name, written)?;
-    if strict { check_value(definition, written) } else { Ok(()) }
+    check_grammar(definition.name, raw)?;
+    if strict { check_value(definition, raw) } else { Ok(()) }
 }
 
 /// Checks values that have their own syntax. This always runs, because an error in them would fail every login.
-fn check_grammar(action: &'static str, written: &RawValue) -> Result<(), InvalidAction> {
-    let value = Box::<str>::read(written).unwrap_or_default();
+fn check_grammar(action: &'static str, raw: &RawValue) -> Result<(), InvalidAction> {
+    let value = Box::<str>::read(raw).unwrap_or_default();
     let expected = if action == RADIUS_REPLY.name {
         RadiusReply::parse(&value).err()
-    } else if action == AUTH_CACHE.name && AuthCache::read(written).is_none() {
+    } else if action == AUTH_CACHE.name && AuthCache::read(raw).is_none() {
         Some("a duration of at most one day and a repeat count, such as 10s/2,".to_owned())
     } else {
         None
@@ -104,7 +104,7 @@ fn check_grammar(action: &'static str, written: &RawValue) -> Result<(), Invalid
 
 /// Returns true for a `*` policy that uses LinOTP's misspelling of the `gettoken` scope. As in LinOTP, such a policy
 /// is accepted but has no effect.
-fn is_misspelled(scope: &str, items: &ActionMap) -> bool {
+fn is_misspelled_scope(scope: &str, items: &ActionMap) -> bool {
     scope == "getToken" && items.iter().all(|(key, _)| key == "*")
 }
 
@@ -112,8 +112,8 @@ fn is_known_without_definition(scope: Scope, key: &str) -> bool {
     (key == "*" && scope.allows_wildcard_action()) || (scope == Scope::Admin && key == admin::INIT_ETNG)
 }
 
-fn check_value(definition: &Definition, written: &RawValue) -> Result<(), InvalidAction> {
-    let text = match written {
+fn check_value(definition: &Definition, raw: &RawValue) -> Result<(), InvalidAction> {
+    let text = match raw {
         RawValue::On => "1",
         RawValue::Off if definition.kind == ValueType::Int => "0",
         RawValue::Off => "False",
@@ -124,7 +124,7 @@ fn check_value(definition: &Definition, written: &RawValue) -> Result<(), Invali
             ["true", "false", "yes", "no", "1", "0"].iter().any(|word| word.eq_ignore_ascii_case(text.trim()))
         }
         ValueType::Int => text.trim().parse::<i64>().is_ok(),
-        ValueType::IntOrDuration => IntOrDuration::read(written).is_some(),
+        ValueType::IntOrDuration => IntOrDuration::read(raw).is_some(),
         ValueType::Text | ValueType::Set => true,
     };
     if has_valid_type && is_allowed(definition.values, text) {
@@ -133,7 +133,7 @@ fn check_value(definition: &Definition, written: &RawValue) -> Result<(), Invali
     Err(InvalidAction::Value {
         action: definition.name,
         value: text.into(),
-        expected: expectation(definition).into(),
+        expected: describe_expected(definition).into(),
     })
 }
 
@@ -148,7 +148,7 @@ fn is_allowed(values: AllowedValues, text: &str) -> bool {
     }
 }
 
-fn expectation(definition: &Definition) -> String {
+fn describe_expected(definition: &Definition) -> String {
     match (definition.values, definition.kind) {
         (AllowedValues::OneOf(list), _) => format!("one of {}", list.join(", ")),
         (AllowedValues::Within(min, max), _) => format!("a number from {min} to {max}"),

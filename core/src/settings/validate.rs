@@ -6,7 +6,7 @@ use super::{
     LOCK_ENDS, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention, parse_switch,
     stored_key,
 };
-use crate::zone::Zone;
+use crate::time_zone::Zone;
 
 /// Validates a value for `key`; most keys accept any string. The error describes the expected format.
 pub fn check(key: &str, value: &str) -> Result<(), &'static str> {

@@ -14,8 +14,8 @@ use std::sync::Arc;
 pub(crate) const VALIDITY_DEFAULT: u64 = 120;
 
 pub(crate) fn validity_seconds(settings: &Settings, token: &TokenV1) -> u64 {
-    let own = token_info::integer(&token.info, "challenge_validity_time");
-    match own {
+    let per_token = token_info::integer(&token.info, "challenge_validity_time");
+    match per_token {
         Ok(Some(seconds)) => u64::try_from(seconds).unwrap_or(VALIDITY_DEFAULT),
         Err(_) => VALIDITY_DEFAULT,
         Ok(None) => settings.challenge_validity_seconds(&capitalize(token.token_type.stored_name())).into(),

@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::decide::messages::compose::mail_text;
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
-use crate::message::text::MessageBody;
+use crate::message::template::MessageBody;
 use crate::record::{Channel, InfoValue};
 use crate::settings::Settings;
 use crate::token::init::Init;
@@ -69,8 +69,8 @@ impl TokenRules for Email {
         usage.next_counter = usage.next_counter.saturating_add(1);
         let counter = usage.next_counter;
         let otp = code(cx, trigger, counter)?;
-        let sending = OtpMessage { channel: Channel::Email, trigger, otp, address_key: ADDRESS };
-        send(cx, sending, DeliveryMode::BeforeReply, |cx, recipient| {
+        let outgoing = OtpMessage { channel: Channel::Email, trigger, otp, address_key: ADDRESS };
+        send(cx, outgoing, DeliveryMode::BeforeReply, |cx, recipient| {
             mail_text(cx, recipient).map(MessageBody::Mail)
         })?;
         cx.view.put_usage(trigger.serial, usage);

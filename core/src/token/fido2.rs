@@ -12,7 +12,7 @@ mod response;
 
 use serde_json::{Value, json};
 
-pub(crate) use self::login::{FIRST_FACTOR, Fido2Challenge, require_allowed_model};
+pub(crate) use self::login::{Fido2Challenge, PASSWORDLESS_VERIFICATION, require_allowed_model};
 pub(crate) use self::registration::domain_of;
 pub(crate) use self::response::Assertion;
 

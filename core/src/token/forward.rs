@@ -7,7 +7,7 @@ use super::{
 };
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::rights::require_target;
+use crate::decide::rights::require_forward_target;
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
 use crate::token::ResyncUpdate;
@@ -32,7 +32,7 @@ impl TokenRules for Forward {
         let invalid = |problem: &str| Stop::from(Refusal::invalid(FORWARD_SERIAL, problem));
         let requested = request.forward_serial.as_deref().filter(|serial| !serial.is_empty());
         let serial = Serial::from(requested.ok_or(Refusal::MissingParameter(FORWARD_SERIAL))?);
-        require_target(cx, &serial)?;
+        require_forward_target(cx, &serial)?;
         let target = cx.view.token(&serial).ok_or_else(|| invalid("there is no token with this serial"))?;
         if target.token_type == TokenType::Forward {
             return Err(invalid("the target must not be another forward token"));

@@ -45,7 +45,7 @@ impl TokenRules for Hmac {
             }
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
-        set_oath(request, draft, &cx.view.configuration().settings, hash_name);
+        set_oath_params(request, draft, &cx.view.configuration().settings, hash_name);
         draft.set_and_reveal_seed(seed);
         if !request.card_pins.is_empty() {
             draft.device_pin = Some(request.card_pins.joined());
@@ -176,7 +176,7 @@ pub(super) fn parse_seed(input: &SecretText) -> Result<SecretText, Refusal> {
 }
 
 /// Sets the OTP length and hash algorithm, which are common to all OATH token types.
-pub(super) fn set_oath(request: &Init, draft: &mut TokenDraft, settings: &Settings, hash_name: &str) {
+pub(super) fn set_oath_params(request: &Init, draft: &mut TokenDraft, settings: &Settings, hash_name: &str) {
     draft.token.digits = request.otplen.unwrap_or_else(|| settings.default_digits());
     let name = match parse_hash(hash_name) {
         Some(_) => hash_name.trim().to_ascii_lowercase(),

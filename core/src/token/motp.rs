@@ -3,7 +3,7 @@
 use data_encoding::HEXUPPER;
 use zeroize::Zeroizing;
 
-use super::hmac::{parse_seed, set_oath};
+use super::hmac::{parse_seed, set_oath_params};
 use super::{
     Attempt, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft, TokenError,
     TokenRules, UriNames, Verification, device_pin, seed_text,
@@ -47,7 +47,7 @@ impl TokenRules for Motp {
         };
         let pin = request.device_pin.clone().filter(|pin| !pin.expose().is_empty());
         draft.device_pin = Some(pin.ok_or(Refusal::MissingParameter("otppin"))?);
-        set_oath(request, draft, &cx.view.configuration().settings, "sha1");
+        set_oath_params(request, draft, &cx.view.configuration().settings, "sha1");
         draft.set_and_reveal_seed(seed);
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! `ocra2`: challenge-response with OCRA, RFC 6287.
 
 pub mod callback;
-mod question;
+mod challenge_builder;
 mod rollout;
 
 pub(crate) use rollout::{SHARED_SECRET, shared_secret_context};
@@ -128,7 +128,7 @@ impl TokenRules for Ocra2 {
         if suite.session.is_some_and(|length| session.len() > length) {
             return Err(Refusal::invalid("ocra_session", "longer than the suite allows").into());
         }
-        let challenge = question::generate(&mut cx.random, &suite, option("challenge_type"), input)?;
+        let challenge = challenge_builder::generate(&mut cx.random, &suite, option("challenge_type"), input)?;
         let key = open_key(cx, trigger.serial, trigger.token)?;
         let transaction = trigger.transaction_id.as_str();
         let callback_params = CallbackParams::from_options(trigger.options);
@@ -142,7 +142,7 @@ impl TokenRules for Ocra2 {
         if !callback.is_empty() {
             parameters.push(("u", callback.as_str()));
         }
-        let url = signed(&suite, &key, &form_url("req", &parameters));
+        let url = sign_url(&suite, &key, &form_url("req", &parameters));
         Ok(NewChallenge {
             data: challenge_data(trigger.serial, (&challenge, &callback), input, session),
             attributes: vec![
@@ -160,7 +160,7 @@ impl TokenRules for Ocra2 {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
-        let device = Device::of(attempt)?;
+        let device = Device::from_attempt(attempt)?;
         let question = parse_challenge_data(answered.data)?;
         let search = device.window(attempt, answered.by_transaction)?;
         if let Some(position) = device.find(&question, attempt.otp, &search) {
@@ -198,7 +198,7 @@ impl TokenRules for Ocra2 {
     /// Requires two responses and their corresponding challenges.
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let Some((first, second)) = pair.challenges else { return Ok(None) };
-        let device = Device::of(attempt)?;
+        let device = Device::from_attempt(attempt)?;
         let (first_question, second_question) = (parse_challenge_data(first)?, parse_challenge_data(second)?);
         let search = device.sync_window(attempt);
         let Some(first) = device.find(&first_question, pair.first, &search) else { return Ok(None) };
@@ -209,7 +209,7 @@ impl TokenRules for Ocra2 {
             Some(step) => distance.is_some_and(|distance| distance <= step.saturating_mul(2)),
             None => false,
         };
-        Ok(in_sync.then(|| Proof { time_shift: device.shift_to(attempt, second), ..Proof::at(second) }))
+        Ok(in_sync.then(|| Proof { time_shift: device.clock_drift(attempt, second), ..Proof::at(second) }))
     }
 
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
@@ -217,7 +217,7 @@ impl TokenRules for Ocra2 {
     }
 
     fn on_wrong_answer(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
-        rollout::fall_back(token, settings, wrong_answers)
+        rollout::reset_activation(token, settings, wrong_answers)
     }
 }
 
@@ -284,7 +284,7 @@ fn form_url(action: &str, parameters: &[(&str, &str)]) -> String {
 }
 
 /// Appends a signature that lets the app authenticate the URL.
-fn signed(suite: &Suite, key: &[u8], url: &str) -> String {
+fn sign_url(suite: &Suite, key: &[u8], url: &str) -> String {
     format!("{url}&si={}", signature(suite, key, url))
 }
 
@@ -310,7 +310,7 @@ struct Device {
 }
 
 impl Device {
-    fn of(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
+    fn from_attempt(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
         let text = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let retry = token_info::limit(&attempt.token.info, "max_check_challenge_retry")?
             .unwrap_or_else(|| attempt.settings.number("ocra2.max_check_challenge_retry", 0).into());
@@ -343,7 +343,7 @@ impl Device {
             None => attempt.settings.number("ocra.timeWindow", 180).into(),
         };
         let max_distance = (seconds / step).saturating_mul(step);
-        let mut range = self.around(attempt, max_distance);
+        let mut range = self.time_window(attempt, max_distance);
         if !by_transaction {
             range.start = range.start.max(next);
         }
@@ -356,7 +356,7 @@ impl Device {
         match self.suite.step_seconds {
             Some(step) if !self.suite.counter => SearchWindow {
                 counters: 0..1,
-                seconds: self.around(attempt, (sync / 10).saturating_mul(step)),
+                seconds: self.time_window(attempt, (sync / 10).saturating_mul(step)),
             },
             _ => SearchWindow { counters: next..next.saturating_add(sync), seconds: self.now(attempt) },
         }
@@ -368,7 +368,7 @@ impl Device {
         now..now.saturating_add(1)
     }
 
-    fn around(&self, attempt: &Attempt<'_>, max_distance: u64) -> std::ops::Range<u64> {
+    fn time_window(&self, attempt: &Attempt<'_>, max_distance: u64) -> std::ops::Range<u64> {
         let now = self.now(attempt).start;
         now.saturating_sub(max_distance)..now.saturating_add(max_distance)
     }
@@ -430,13 +430,13 @@ impl Device {
         }
         Verification::Accepted(Proof {
             resync: ResyncUpdate::Clear,
-            time_shift: self.shift_to(attempt, position),
+            time_shift: self.clock_drift(attempt, position),
             ..Proof::at(position)
         })
     }
 
     /// Returns the clock drift implied by a match at this second, or `None` if the suite is not time-based.
-    fn shift_to(&self, attempt: &Attempt<'_>, position: u64) -> Option<i64> {
+    fn clock_drift(&self, attempt: &Attempt<'_>, position: u64) -> Option<i64> {
         if self.suite.counter || self.suite.step_seconds.is_none() {
             return None;
         }

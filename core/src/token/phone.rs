@@ -5,7 +5,7 @@ pub(crate) mod pairing;
 use crate::algo::phone::{PhoneError, SMS_MAX, URL_MAX};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policies::{resolve_owner, value_for_token};
+use crate::decide::policy_lookup::{resolve_owner, value_for_token};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::record::{PAIRING, TokenInfo, TokenV1};

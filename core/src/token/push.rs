@@ -19,8 +19,8 @@ use super::{
 use crate::algo::phone::{MESSAGE_MAX, PairingResponse};
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policies::{PolicyTarget, resolve_owner, value};
-use crate::decide::stored::quota::{Quota, QuotaKind};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
+use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::enrollment::PUSH_APP;
@@ -32,7 +32,7 @@ use crate::token::init::Init;
 use crate::token_info;
 
 /// Appends the request's origin to the text displayed on the phone.
-fn with_caller(text: &str, trigger: &Trigger<'_>) -> String {
+fn append_origin(text: &str, trigger: &Trigger<'_>) -> String {
     match trigger.auth.caller().as_str() {
         "" => text.to_owned(),
         caller => format!("{text}\n({caller})"),
@@ -86,7 +86,7 @@ pub(crate) struct PushResponse {
 }
 
 /// The decline reason that means the user did not start this login.
-const ALARM: &str = "unknown_trigger";
+const FRAUD_REASON: &str = "unknown_trigger";
 
 pub(crate) fn uses_privacyidea_app(info: &TokenInfo) -> bool {
     token_info::text(info, APP) == Some(PRIVACYIDEA_APP)
@@ -155,7 +155,7 @@ impl TokenRules for Push {
             let problem = format!("the phone app accepts at most {MESSAGE_MAX} bytes");
             return Err(Refusal::invalid("data", problem).into());
         }
-        Quota::of_token(trigger.serial, trigger.token).consume(cx, QuotaKind::Prompt)?;
+        Quota::for_token(trigger.serial, trigger.token).consume(cx, QuotaKind::Prompt)?;
         let prompt = self.challenge_prompt(&cx.view.configuration().settings);
         let mut stored = PushChallengeData { logins: 1, ..PushChallengeData::default() };
         let message = if uses_privacyidea_app(&trigger.token.info) {
@@ -191,7 +191,7 @@ impl TokenRules for Push {
                 Verification::Declined { reason: DeclineReason::WrongButton }
             }
             (true, Some(_)) => Verification::Accepted(Proof::at(1)),
-            (true, None) if response.reason.as_deref() == Some(ALARM) => {
+            (true, None) if response.reason.as_deref() == Some(FRAUD_REASON) => {
                 Verification::Declined { reason: DeclineReason::Alarm }
             }
             (true, None) => Verification::Declined { reason: DeclineReason::Plain },

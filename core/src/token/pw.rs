@@ -43,7 +43,7 @@ impl TokenRules for Pw {
         let salt = cx.random.bytes();
         draft.seed = Some(stored_form(&cx.facts.keyring.hash_pin(password.expose(), salt)?));
         draft.reply_seed = Some(password.clone());
-        set_once(request, draft);
+        apply_onetime(request, draft);
         Ok(())
     }
 
@@ -59,7 +59,7 @@ impl TokenRules for Pw {
 }
 
 /// Applies `onetime`, which allows exactly one more successful login.
-pub(super) fn set_once(request: &Init, draft: &mut TokenDraft) {
+pub(super) fn apply_onetime(request: &Init, draft: &mut TokenDraft) {
     if request.once {
         draft.token.info.insert("count_auth_success_max".into(), InfoValue::Integer(1));
         draft.usage.count_auth_success = None;

@@ -7,7 +7,7 @@ use super::{Attempt, TokenDraft, TokenError, seed_text};
 use crate::context::Context;
 use crate::decision::Refusal;
 use crate::facts::{ForwardedLogin, Question, RemoteServer};
-use crate::policy::forward::host_and_port;
+use crate::policy::forward_server::host_and_port;
 use crate::secret::SecretText;
 use crate::token::init::{Init, UpstreamParams};
 use crate::token_info;

@@ -23,7 +23,7 @@ use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
 use crate::token::init::{Init, UpstreamParams};
 use crate::token_info;
-use crate::url::{SECRET_MASK, UrlParts, all_masked};
+use crate::url_password::{SECRET_MASK, UrlParts, mask_all};
 use crate::user::Serial;
 
 pub(super) struct Remote;
@@ -141,7 +141,7 @@ impl Upstream for Remote {
         }
         // The password of an earlier enrollment must not survive a change of the server.
         draft.token.seed = None;
-        let masked = all_masked(server).filter(|_| seals_urls(cx));
+        let masked = mask_all(server).filter(|_| seals_urls(cx));
         if masked.is_some() {
             draft.seed = Some(SecretText::from(server));
         }
@@ -187,7 +187,7 @@ impl Upstream for Remote {
             // Only the remote server knows where the PIN ends and the OTP begins.
             add("auth_info", Some("true"));
         }
-        let servers = at_path(server.expose(), text(PATH).unwrap_or(path), attempt.settings);
+        let servers = endpoints(server.expose(), text(PATH).unwrap_or(path), attempt.settings);
         let login = ForwardedLogin {
             user: user.to_owned(),
             pass: SecretText::from(attempt.otp),
@@ -222,7 +222,7 @@ pub fn with_sealed_server(
 ) -> Result<Option<TokenV1>, SealError> {
     let server = token_info::text(&token.info, SERVER).filter(|urls| !is_sealed(urls));
     let Some(server) = server.filter(|_| token.token_type == TokenType::Remote) else { return Ok(None) };
-    let Some(masked) = all_masked(server) else { return Ok(None) };
+    let Some(masked) = mask_all(server) else { return Ok(None) };
     let seed = keyring.seal(Purpose::Seed, serial.as_str(), server.as_bytes(), nonce)?;
     let mut token = TokenV1 { seed: Some(seed), ..token.clone() };
     set(&mut token.info, SERVER, Some(&masked));
@@ -231,12 +231,12 @@ pub fn with_sealed_server(
 
 /// Masks passwords that are not encrypted yet.
 pub(crate) fn mask(info: &mut TokenInfo) {
-    if let Some(masked) = token_info::text(info, SERVER).and_then(all_masked) {
+    if let Some(masked) = token_info::text(info, SERVER).and_then(mask_all) {
         set(info, SERVER, Some(&masked));
     }
 }
 
-fn at_path(server: &str, path: &str, settings: &Settings) -> Vec<RemoteServer> {
+fn endpoints(server: &str, path: &str, settings: &Settings) -> Vec<RemoteServer> {
     let verifies = settings.verifies_remote_servers();
     let all = servers(server).map(|base| {
         let base = if path.is_empty() { base } else { base.trim_end_matches('/') };
@@ -256,7 +256,7 @@ pub(crate) fn autoassignment_query(
 ) -> Option<Question> {
     let server = server_of(keyring, serial, token).ok()??;
     let path = token_info::text(&token.info, PATH).unwrap_or("/validate/check");
-    let servers = at_path(server.expose(), path, settings);
+    let servers = endpoints(server.expose(), path, settings);
     let realm = token_info::text(&token.info, REALM).map(|realm| ("realm".to_owned(), realm.to_owned()));
     let login = ForwardedLogin {
         user: login.to_owned(),

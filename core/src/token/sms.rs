@@ -16,7 +16,7 @@ use crate::decide::messages::compose::{may_trigger_sms, sends_next_sms, sms_text
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
-use crate::message::text::MessageBody;
+use crate::message::template::MessageBody;
 use crate::record::{Channel, InfoValue, TokenV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
@@ -30,7 +30,7 @@ pub(super) struct Sms;
 /// Token info key for the phone number.
 pub(super) const PHONE: &str = "phone";
 /// Usage info key for the OTP's expiry in Unix seconds.
-const UNTIL: &str = "until";
+const EXPIRY_KEY: &str = "until";
 /// The hash for sent OTPs. LinOTP verifies them with the token's own hash, so any other hash never matches there.
 pub(super) const HASH: &str = "sha1";
 const SEED_BYTES: usize = 20;
@@ -54,7 +54,7 @@ impl TokenRules for Sms {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let until = token_info::integer(&attempt.usage.info, UNTIL)?;
+        let until = token_info::integer(&attempt.usage.info, EXPIRY_KEY)?;
         let now = i64::try_from(attempt.now.seconds()).unwrap_or(i64::MAX);
         if until.is_some_and(|until| until < now) {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
@@ -84,7 +84,7 @@ impl TokenRules for Sms {
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let counter = cx.view.usage(trigger.serial).next_counter.saturating_add(1);
-        let until = submit(cx, trigger, counter, DeliveryMode::BeforeReply)?;
+        let until = send_sms(cx, trigger, counter, DeliveryMode::BeforeReply)?;
         let data = serde_json::json!({ "valid_until": until }).to_string();
         let message = self.challenge_prompt(&cx.view.configuration().settings);
         Ok(sent_challenge(trigger, message, data))
@@ -104,7 +104,7 @@ impl TokenRules for Sms {
         let id: TransactionId = fresh_id(cx, 0)?;
         let counter = cx.view.usage(serial).next_counter;
         let trigger = Trigger { serial, token, options, transaction_id: &id, auth };
-        match submit(cx, &trigger, counter, DeliveryMode::Background) {
+        match send_sms(cx, &trigger, counter, DeliveryMode::Background) {
             Err(Stop::Refuse(refusal)) => cx.note(&format!("no automatic SMS: {refusal}")),
             outcome => {
                 outcome?;
@@ -115,20 +115,20 @@ impl TokenRules for Sms {
 }
 
 /// Sends the OTP for `counter`, moves the token to that counter, and returns the OTP's expiry.
-fn submit(
+fn send_sms(
     cx: &mut Context<'_>,
     trigger: &Trigger<'_>,
     counter: u64,
     when: DeliveryMode,
 ) -> Result<u64, Stop> {
     let otp = code(cx, trigger, counter)?;
-    let sending = OtpMessage { channel: Channel::Sms, trigger, otp, address_key: PHONE };
-    send(cx, sending, when, |cx, recipient| sms_text(cx, recipient, trigger.options).map(MessageBody::Sms))?;
+    let outgoing = OtpMessage { channel: Channel::Sms, trigger, otp, address_key: PHONE };
+    send(cx, outgoing, when, |cx, recipient| sms_text(cx, recipient, trigger.options).map(MessageBody::Sms))?;
     let valid = cx.view.configuration().settings.number("SMSProviderTimeout", 300);
     let until = cx.facts.now.plus_seconds(valid.into()).seconds();
     let mut usage = (*cx.view.usage(trigger.serial)).clone();
     usage.next_counter = counter;
-    usage.info.insert(UNTIL.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    usage.info.insert(EXPIRY_KEY.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
     cx.view.put_usage(trigger.serial, usage);
     Ok(until)
 }

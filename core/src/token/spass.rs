@@ -1,6 +1,6 @@
 //! `spass`: the PIN alone is the credential.
 
-use super::pw::set_once;
+use super::pw::apply_onetime;
 use super::{Attempt, LoginModes, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification};
 use crate::context::Context;
 use crate::decide::pin::Split;
@@ -30,7 +30,7 @@ impl TokenRules for Spass {
             None => seed::generate(&mut cx.random, SEED_BYTES),
         };
         draft.set_and_reveal_seed(seed);
-        set_once(request, draft);
+        apply_onetime(request, draft);
         Ok(())
     }
 

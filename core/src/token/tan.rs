@@ -67,15 +67,15 @@ impl TokenRules for Tan {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        let used = used(attempt.usage);
+        let used = used_indexes(attempt.usage);
         for (number, line) in stored.split(|byte| *byte == b'\n').enumerate() {
             let hash = parse_stored(line).ok_or(TokenError::Unusable("a stored code is malformed"))?;
             if !used.contains(&number) && attempt.keyring.verify_pin(&hash, attempt.otp)? {
                 let numbers = used.into_iter().chain([number]);
                 let value =
                     InfoValue::Text(numbers.map(|number| number.to_string()).collect::<String>().into());
-                let learned = vec![InfoUpdate { key: USED, value }];
-                return Ok(Verification::Accepted(Proof { info_updates: learned, ..Proof::UNCOUNTED }));
+                let updates = vec![InfoUpdate { key: USED, value }];
+                return Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::UNCOUNTED }));
             }
         }
         Ok(Verification::Refused(ResyncUpdate::Keep))
@@ -105,7 +105,7 @@ impl TokenRules for Tan {
     }
 
     fn codes_left(&self, usage: &UsageV1) -> Option<usize> {
-        Some(COUNT.saturating_sub(used(usage).len()))
+        Some(COUNT.saturating_sub(used_indexes(usage).len()))
     }
 
     fn warning(&self, usage: &UsageV1) -> Option<String> {
@@ -119,7 +119,7 @@ impl TokenRules for Tan {
 }
 
 /// Returns the indexes of the used codes.
-fn used(usage: &UsageV1) -> BTreeSet<usize> {
+fn used_indexes(usage: &UsageV1) -> BTreeSet<usize> {
     let digits = token_info::text(&usage.info, USED).unwrap_or_default().chars();
     digits.filter_map(|digit| digit.to_digit(10)).filter_map(|digit| usize::try_from(digit).ok()).collect()
 }

@@ -1,13 +1,13 @@
 //! `totp`: time-based OTP, RFC 6238.
 
-use super::hmac::{hotp_of, oath_uri, parse_hash, parse_seed, seed_bytes, set_oath};
+use super::hmac::{hotp_of, oath_uri, parse_hash, parse_seed, seed_bytes, set_oath_params};
 use super::{
     Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, UriNames, Verification,
 };
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::MovingFactor;
-use crate::algo::totp::{shift_of, step_at, window_around};
+use crate::algo::totp::{clock_drift, step_at, window_around};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_TOTP;
@@ -44,11 +44,11 @@ impl TokenRules for Totp {
         let hash_name = request.hashlib.as_deref().unwrap_or(fallback);
         // Unlike for `hmac`, a request to generate a seed takes precedence over a given one.
         let seed = match &request.seed.provided {
-            _ if request.seed.generate => seed::generate(&mut cx.random, generated_bytes(hash_name)?),
+            _ if request.seed.generate => seed::generate(&mut cx.random, generated_seed_len(hash_name)?),
             Some(input) => parse_seed(input)?,
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
-        set_oath(request, draft, settings, hash_name);
+        set_oath_params(request, draft, settings, hash_name);
         let step = request.time_step.unwrap_or_else(|| default_step(settings));
         let window = request.time_window.unwrap_or_else(|| settings.totp_time_window_seconds().into());
         let info = &mut draft.token.info;
@@ -61,7 +61,7 @@ impl TokenRules for Totp {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
-        let clock = Clock::of(attempt)?;
+        let clock = Clock::from_attempt(attempt)?;
         let window = attempt.token.count_window.into();
         Ok(match hotp.find(attempt.otp, window_around(clock.current, window, window)) {
             Some(step) if step < attempt.usage.next_counter => Verification::Refused(ResyncUpdate::Keep),
@@ -77,7 +77,7 @@ impl TokenRules for Totp {
 
     fn find_past_step(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
-        let clock = Clock::of(attempt)?;
+        let clock = Clock::from_attempt(attempt)?;
         let steps = seconds / clock.step;
         let found = hotp.find(attempt.otp, window_around(clock.current, steps, 0));
         Ok(found.map(|step| (step, clock.step)))
@@ -86,7 +86,7 @@ impl TokenRules for Totp {
     /// Adds the time shift, as logins do. LinOTP subtracts it here.
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
-        let clock = Clock::of(attempt)?;
+        let clock = Clock::from_attempt(attempt)?;
         let shift = attempt.usage.time_shift;
         let value = |step: u64| {
             let step_start = step.saturating_mul(clock.step).saturating_add_signed(shift.saturating_neg());
@@ -98,7 +98,7 @@ impl TokenRules for Totp {
 
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
-        let clock = Clock::of(attempt)?;
+        let clock = Clock::from_attempt(attempt)?;
         let sync = attempt.token.sync_window.into();
         let second = hotp.find(pair.second, window_around(clock.current, sync, sync));
         let first = clock
@@ -171,7 +171,7 @@ struct Clock {
 }
 
 impl Clock {
-    fn of(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
+    fn from_attempt(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
         let step = stored_step(attempt.token)?.unwrap_or_else(|| default_step(attempt.settings));
         let now = attempt.now.seconds();
         let current = step_at(now, attempt.usage.time_shift, step).ok_or(BAD_STEP)?;
@@ -179,10 +179,10 @@ impl Clock {
     }
 
     /// Accepts a match at `step` and updates the clock drift accordingly.
-    fn accept(&self, step: u64, memory: ResyncUpdate) -> Verification {
-        match shift_of(step, self.now, self.step) {
+    fn accept(&self, step: u64, update: ResyncUpdate) -> Verification {
+        match clock_drift(step, self.now, self.step) {
             Some(shift) => {
-                Verification::Accepted(Proof { time_shift: Some(shift), resync: memory, ..Proof::at(step) })
+                Verification::Accepted(Proof { time_shift: Some(shift), resync: update, ..Proof::at(step) })
             }
             None => Verification::Refused(ResyncUpdate::Keep),
         }
@@ -235,7 +235,7 @@ fn default_step(settings: &Settings) -> u64 {
     settings.totp_time_step_seconds().max(1).into()
 }
 
-fn generated_bytes(hash_name: &str) -> Result<usize, Refusal> {
+fn generated_seed_len(hash_name: &str) -> Result<usize, Refusal> {
     parse_hash(hash_name).map(seed_bytes).ok_or_else(|| {
         Refusal::invalid(
             "hashlib",

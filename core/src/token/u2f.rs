@@ -16,7 +16,7 @@ use crate::algo::u2f::{
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::{PinCheck, Split};
-use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
 use crate::policy::value::OtpPinMode;
@@ -41,7 +41,7 @@ const VERSION: &str = "U2F_V2";
 /// The OTP length that LinOTP reports for this type, although it has no OTPs.
 const DIGITS: u32 = 32;
 /// A counter this close to its maximum may wrap around.
-const WRAP: u64 = 1000;
+const WRAP_MARGIN: u64 = 1000;
 
 impl TokenRules for U2f {
     fn profile(&self) -> &'static Profile {
@@ -113,9 +113,9 @@ impl TokenRules for U2f {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
-        let known = counter_of(attempt.token, attempt.usage)?;
+        let last_counter = counter_of(attempt.token, attempt.usage)?;
         match verify_response(attempt, answered)? {
-            Ok(counter) => Ok(check_counter(attempt, answered, known, counter)),
+            Ok(counter) => Ok(check_counter(attempt, answered, last_counter, counter)),
             Err(error) => Ok(Verification::Rejected { reason: error.to_string(), is_cloned: false }),
         }
     }
@@ -314,17 +314,17 @@ fn check_counter(
     known: u64,
     counter: u32,
 ) -> Verification {
-    let has_wrapped = known >= u64::from(u32::MAX) + 1 - WRAP && u64::from(counter) <= WRAP;
+    let has_wrapped = known >= u64::from(u32::MAX) + 1 - WRAP_MARGIN && u64::from(counter) <= WRAP_MARGIN;
     if u64::from(counter) <= known && !has_wrapped {
         let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
-        let is_copied = *format_timestamp(answered.issued_at) > *last;
-        let consequence = if is_copied { ": the key was cloned, so the token is disabled" } else { "" };
+        let was_cloned = *format_timestamp(answered.issued_at) > *last;
+        let consequence = if was_cloned { ": the key was cloned, so the token is disabled" } else { "" };
         let reason = format!("the key's counter went from {known} to {counter}{consequence}");
-        return Verification::Rejected { reason, is_cloned: is_copied };
+        return Verification::Rejected { reason, is_cloned: was_cloned };
     }
-    let learned = vec![
+    let updates = vec![
         InfoUpdate { key: COUNTER, value: InfoValue::Integer(counter.into()) },
         InfoUpdate { key: LAST_AT, value: InfoValue::Text(format_timestamp(attempt.now).into()) },
     ];
-    Verification::Accepted(Proof { info_updates: learned, ..Proof::at(counter.into()) })
+    Verification::Accepted(Proof { info_updates: updates, ..Proof::at(counter.into()) })
 }

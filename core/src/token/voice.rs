@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::decide::messages::compose::call_text;
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
-use crate::message::text::MessageBody;
+use crate::message::template::MessageBody;
 use crate::record::{Channel, InfoValue};
 use crate::secret::SecretText;
 use crate::seed;
@@ -54,8 +54,8 @@ impl TokenRules for Voice {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_of_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
-        let called = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
-        Ok(match called {
+        let call_counter = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
+        Ok(match call_counter {
             Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::UNCOUNTED),
             Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
         })
@@ -70,8 +70,8 @@ impl TokenRules for Voice {
         let counter = u64::from_be_bytes(cx.random.bytes());
         let hotp = hotp_of_token(cx.facts.keyring, trigger.serial, trigger.token, HASH)?;
         let otp = SecretText::from(hotp.code(counter).as_str());
-        let sending = OtpMessage { channel: Channel::Voice, trigger, otp, address_key: PHONE };
-        send(cx, sending, DeliveryMode::BeforeReply, |cx, recipient| {
+        let outgoing = OtpMessage { channel: Channel::Voice, trigger, otp, address_key: PHONE };
+        send(cx, outgoing, DeliveryMode::BeforeReply, |cx, recipient| {
             call_text(cx, recipient).map(MessageBody::Call)
         })?;
         let data = serde_json::json!({ COUNTER: counter.to_string() }).to_string();

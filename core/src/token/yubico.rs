@@ -50,7 +50,7 @@ impl TokenRules for Yubico {
 
     /// Queries the validation server only if the OTP starts with this token's public ID.
     fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
-        let Some(otp) = own_otp(attempt) else { return Ok(None) };
+        let Some(otp) = matching_otp(attempt) else { return Ok(None) };
         let client_id = attempt.settings.text("yubico.id").map(str::trim).filter(|id| !id.is_empty());
         let (Some(client_id), Some(secret)) = (client_id, secret(attempt)?) else {
             return Err(TokenError::Unusable("yubico.id and yubico.secret are not configured"));
@@ -62,7 +62,7 @@ impl TokenRules for Yubico {
     /// An inconclusive reply is a server failure and does not count as a failed attempt.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let refused = Ok(Verification::Refused(ResyncUpdate::Keep));
-        match (attempt.answer, secret(attempt)?, own_otp(attempt)) {
+        match (attempt.answer, secret(attempt)?, matching_otp(attempt)) {
             (Some(Answer::Yubico { nonce, body }), Some(secret), Some(otp)) => {
                 match verdict(body, otp.expose(), nonce, &secret) {
                     Some(true) => Ok(Verification::Accepted(Proof::at(1))),
@@ -85,7 +85,7 @@ impl TokenRules for Yubico {
 /// Returns the OTP if it starts with the token's public ID, lowercased because Caps Lock affects Yubikeys.
 ///
 /// Malformed OTPs are rejected locally, because the server would not sign its reply to them.
-fn own_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
+fn matching_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
     let id = token_info::text(&attempt.token.info, TOKEN_ID).filter(|id| id.len() >= ID_CHARS)?;
     let begin = attempt.otp.get(..id.len())?;
     let otp = SecretText::new(attempt.otp.to_ascii_lowercase());
@@ -132,10 +132,12 @@ pub fn verdict(body: &str, otp: &str, nonce: &str, secret: &SecretText) -> Optio
         pair.map(|(_, value)| value.to_owned())
     };
     let signature = BASE64.decode(value("h")?.as_bytes()).ok()?;
-    let named = [(value("nonce"), nonce), (value("otp"), otp)];
-    let matches_request = named.iter().all(|(named, sent)| named.as_deref() == Some(*sent));
-    let is_for_other_request =
-        named.iter().any(|(named, sent)| named.as_deref().is_some_and(|named| named != *sent));
+    let echoed_fields = [(value("nonce"), nonce), (value("otp"), otp)];
+    let matches_request =
+        echoed_fields.iter().all(|(echoed_fields, sent)| echoed_fields.as_deref() == Some(*sent));
+    let is_for_other_request = echoed_fields.iter().any(|(echoed_fields, sent)| {
+        echoed_fields.as_deref().is_some_and(|echoed_fields| echoed_fields != *sent)
+    });
     let status = value("status")?;
     lines.retain(|line| !line.starts_with("h="));
     lines.sort_unstable();

@@ -76,9 +76,9 @@ impl TokenRules for Yubikey {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         let value = InfoValue::Text(HEXLOWER.encode(&token.private_id).into());
-        let learned = known_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });
-        let learned = learned.into_iter().collect();
-        Ok(Verification::Accepted(Proof { info_updates: learned, ..Proof::at(token.counter) }))
+        let updates = known_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });
+        let updates = updates.into_iter().collect();
+        Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::at(token.counter) }))
     }
 
     fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {

@@ -5,8 +5,8 @@ use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-const PRESENT: u8 = 0x01;
-const VERIFIED: u8 = 0x04;
+const FLAG_USER_PRESENT: u8 = 0x01;
+const FLAG_USER_VERIFIED: u8 = 0x04;
 /// The flag for attested credential data.
 const CREDENTIAL: u8 = 0x40;
 
@@ -52,9 +52,9 @@ impl Authenticator {
     }
 
     fn data(&self, rp_id: &Value, flags: u8) -> Vec<u8> {
-        let verified = if self.verifies { VERIFIED } else { 0 };
+        let verified = if self.verifies { FLAG_USER_VERIFIED } else { 0 };
         let mut data = Sha256::digest(rp_id.as_str().unwrap()).to_vec();
-        data.push(PRESENT | verified | flags);
+        data.push(FLAG_USER_PRESENT | verified | flags);
         data.extend(self.counter.to_be_bytes());
         data
     }

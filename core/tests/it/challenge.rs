@@ -64,7 +64,7 @@ fn status(state: &mut TestState, transaction: &str) -> Vec<ChallengeStatus> {
 }
 
 #[test]
-fn password_triggers_and_the_bare_otp_answers() {
+fn password_triggers_a_challenge_answered_by_otp() {
     let mut state = state(false);
     let reply = trigger(&mut state);
     let ChallengeReply::One(token) = &reply else { panic!("{reply:?}") };
@@ -114,7 +114,7 @@ fn wrong_password_triggers_nothing() {
 
 /// The root is three characters shorter than a full id, which leaves room for `.01`.
 #[test]
-fn several_tokens_share_a_root() {
+fn several_tokens_share_a_root_transaction() {
     let mut state = state(true);
     let ChallengeReply::Several { transaction_id, challenges } = trigger(&mut state) else { panic!("one") };
     let root = transaction_id.as_str();
@@ -135,7 +135,7 @@ fn several_tokens_share_a_root() {
 
 /// LinOTP also counts a failure for the tokens it tries before the right one; we do not.
 #[test]
-fn transaction_is_checked_as_one_list() {
+fn tokens_of_a_transaction_are_checked_together() {
     let mut state = state(true);
     let ChallengeReply::Several { transaction_id, .. } = trigger(&mut state) else { panic!("one") };
     let root = transaction_id.as_str().to_owned();
@@ -145,8 +145,8 @@ fn transaction_is_checked_as_one_list() {
     assert_eq!(state.usage("B").fail_count, 0);
     assert_eq!(summary(&check_t(&mut state, &root, OTPS[1])), Some((false, "A", 1)), "closed");
     assert_eq!(check_t(&mut state, "12345678901234", OTPS[1]), TransactionVerdict::Unknown(None));
-    let without = CheckTransaction { transaction_id: Some(root), ..CheckTransaction::default() };
-    assert_eq!(state.run(&without), Err(Refusal::MissingParameter("pass")));
+    let no_pass = CheckTransaction { transaction_id: Some(root), ..CheckTransaction::default() };
+    assert_eq!(state.run(&no_pass), Err(Refusal::MissingParameter("pass")));
 }
 
 #[test]
@@ -157,8 +157,8 @@ fn type_filter_excludes_other_challenges() {
         CheckTransaction { token_type: some("ocra2"), ..transaction_request(&transaction, OTPS[0]) };
     assert_eq!(state.run(&request), Ok(TransactionVerdict::OtherType(None)));
     assert_eq!(state.usage("A").fail_count, 0);
-    let right = CheckTransaction { token_type: Some("HMAC".to_owned()), ..request };
-    assert_eq!(summary(&state.run(&right).unwrap()), Some((true, "A", 0)));
+    let matching = CheckTransaction { token_type: Some("HMAC".to_owned()), ..request };
+    assert_eq!(summary(&state.run(&matching).unwrap()), Some((true, "A", 0)));
 }
 
 /// In a one-step login, a transaction that did not challenge the token is ignored. One that did must be answered with
@@ -189,11 +189,11 @@ fn shortened_ids_find_nothing() {
 
 #[test]
 fn id_length_is_configurable() {
-    for (length, legal) in [("11", false), ("12", true), ("17", true), ("18", false)] {
+    for (length, is_valid) in [("11", false), ("12", true), ("17", true), ("18", false)] {
         let mut state = state(false);
         state.set("TransactionIdLength", length);
         let reply = state.run(&check_request("alice", PASSWORD));
-        assert_eq!(reply.is_ok(), legal, "{length}");
+        assert_eq!(reply.is_ok(), is_valid, "{length}");
         if let Ok(verdict) = reply {
             assert_eq!(single_id(verdict.challenge.unwrap()).len().to_string(), length);
         }
@@ -297,9 +297,9 @@ fn yubikey_otp_identifies_its_token() {
 fn answer_without_realm_uses_the_challenged_users_realm() {
     let mut state = state(false);
     state.add_user("guests", "alice", "g1");
-    let in_lab = UserParams { user: "alice".to_owned(), realm: Some("lab".to_owned()), res_conf: None };
-    enroll(&mut state, &Init { user: in_lab.clone(), ..init("L", RFC_SEED, "", "") });
-    let verdict = run(&mut state, &Check { user: in_lab, ..check_request("", PASSWORD) });
+    let lab_user = UserParams { user: "alice".to_owned(), realm: Some("lab".to_owned()), res_conf: None };
+    enroll(&mut state, &Init { user: lab_user.clone(), ..init("L", RFC_SEED, "", "") });
+    let verdict = run(&mut state, &Check { user: lab_user, ..check_request("", PASSWORD) });
     let transaction = single_id(verdict.challenge.expect("a challenge"));
     assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);
     assert_eq!(

@@ -11,7 +11,7 @@ use tessera_core::user::Owner;
 use crate::state::TestState;
 use crate::tokens::{RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, enroll, init, with_token};
 
-fn generated(token_type: &str, hashlib: Option<&str>) -> Init {
+fn genkey_request(token_type: &str, hashlib: Option<&str>) -> Init {
     Init {
         token_type: Some(token_type.to_owned()),
         seed: SeedSource { provided: None, generate: true },
@@ -21,7 +21,7 @@ fn generated(token_type: &str, hashlib: Option<&str>) -> Init {
 }
 
 #[track_caller]
-fn refused(request: &Init) -> Refusal {
+fn enroll_err(request: &Init) -> Refusal {
     let mut state = TestState::with_users();
     let refusal = state.run(request).unwrap_err();
     let row = state.last_audit();
@@ -82,21 +82,21 @@ fn new_tokens_use_configured_defaults() {
     ] {
         state.set(key, value);
     }
-    let serial = enroll(&mut state, &generated("totp", None)).serial;
+    let serial = enroll(&mut state, &genkey_request("totp", None)).serial;
     let token = state.token(serial.as_str());
     assert_eq!((token.digits, token.count_window, token.sync_window, token.fail_count_max), (8, 11, 12, 13));
     assert_eq!(token.info.get("timeStep"), Some(&InfoValue::Integer(60)));
     assert_eq!(token.info.get("timeWindow"), Some(&InfoValue::Integer(300)));
     assert_eq!(token.info.get("hashlib"), Some(&InfoValue::Text("sha256".into())));
     assert_eq!(state.usage(serial.as_str()).time_shift, -60);
-    let own = Init {
+    let custom = Init {
         otplen: Some(6),
         time_step: Some(30),
         time_window: Some(90),
         time_shift: Some(30),
-        ..generated("totp", Some("SHA512"))
+        ..genkey_request("totp", Some("SHA512"))
     };
-    let enrolled = enroll(&mut state, &own);
+    let enrolled = enroll(&mut state, &custom);
     let token = state.token(enrolled.serial.as_str());
     assert_eq!(token.digits, 6);
     assert_eq!(token.info.get("timeStep"), Some(&InfoValue::Integer(30)));
@@ -106,7 +106,7 @@ fn new_tokens_use_configured_defaults() {
 }
 
 #[test]
-fn uri_of_a_time_based_token() {
+fn builds_the_totp_uri() {
     let mut state = TestState::with_users();
     let request = Init {
         token_type: Some("totp".to_owned()),
@@ -127,7 +127,7 @@ fn generated_seeds_are_as_long_as_the_hash() {
     let mut state = TestState::with_users();
     for token_type in ["hmac", "totp"] {
         for (hashlib, bytes) in [(None, 20), (Some("sha1"), 20), (Some("sha256"), 32), (Some("sha512"), 64)] {
-            let seed = enroll(&mut state, &generated(token_type, hashlib)).seed_text.unwrap();
+            let seed = enroll(&mut state, &genkey_request(token_type, hashlib)).seed_text.unwrap();
             assert_eq!(seed.expose().len(), bytes * 2, "{token_type} {hashlib:?}");
             assert!(seed.expose().chars().all(|c| matches!(c, '0'..='9' | 'a'..='f')));
         }
@@ -137,53 +137,60 @@ fn generated_seeds_are_as_long_as_the_hash() {
 #[test]
 fn generated_seeds_differ() {
     let mut state = TestState::with_users();
-    let first = enroll(&mut state, &generated("hmac", None)).seed_text.unwrap();
-    assert_ne!(first, enroll(&mut state, &generated("hmac", None)).seed_text.unwrap());
+    let first = enroll(&mut state, &genkey_request("hmac", None)).seed_text.unwrap();
+    assert_ne!(first, enroll(&mut state, &genkey_request("hmac", None)).seed_text.unwrap());
 }
 
 #[test]
 fn unknown_hash_falls_back_to_sha1_except_for_generated_totp_seeds() {
     let mut state = TestState::with_users();
-    let odd = Init { hashlib: Some("whirlpool".to_owned()), ..init("A", RFC_SEED, "", "alice") };
-    let url = enroll(&mut state, &odd).otpauth_url.unwrap();
+    let unknown_hash = Init { hashlib: Some("whirlpool".to_owned()), ..init("A", RFC_SEED, "", "alice") };
+    let url = enroll(&mut state, &unknown_hash).otpauth_url.unwrap();
     assert!(!url.expose().contains("algorithm"));
     assert!(check(&mut state, "alice", RFC_OTPS[0]));
     assert_eq!(
-        enroll(&mut state, &generated("hmac", Some("whirlpool"))).seed_text.unwrap().expose().len(),
+        enroll(&mut state, &genkey_request("hmac", Some("whirlpool"))).seed_text.unwrap().expose().len(),
         40
     );
-    assert!(matches!(refused(&generated("totp", Some("whirlpool"))), Refusal::InvalidParameter { .. }));
+    assert!(matches!(
+        enroll_err(&genkey_request("totp", Some("whirlpool"))),
+        Refusal::InvalidParameter { .. }
+    ));
 }
 
 #[test]
 fn seed_needs_exactly_one_source() {
     let both = SeedSource { provided: Some(SecretText::from(SEED)), generate: true };
-    let typed = |token_type: &str, seed: SeedSource| Init {
+    let build = |token_type: &str, seed: SeedSource| Init {
         token_type: Some(token_type.to_owned()),
         seed,
         ..Init::default()
     };
-    assert_eq!(refused(&typed("hmac", both.clone())), Refusal::SeedGivenAndGenerated);
+    assert_eq!(enroll_err(&build("hmac", both.clone())), Refusal::SeedGivenAndGenerated);
     let mut state = TestState::with_users();
-    let seed = enroll(&mut state, &typed("totp", both)).seed_text.unwrap();
+    let seed = enroll(&mut state, &build("totp", both)).seed_text.unwrap();
     assert_ne!(seed.expose(), SEED, "generated");
     for token_type in ["hmac", "totp"] {
-        assert_eq!(refused(&typed(token_type, SeedSource::default())), Refusal::MissingParameter("otpkey"));
+        assert_eq!(
+            enroll_err(&build(token_type, SeedSource::default())),
+            Refusal::MissingParameter("otpkey")
+        );
         let empty = SeedSource { provided: Some(SecretText::from("")), generate: false };
-        assert_eq!(refused(&typed(token_type, empty)), Refusal::MissingParameter("otpkey"));
+        assert_eq!(enroll_err(&build(token_type, empty)), Refusal::MissingParameter("otpkey"));
     }
 }
 
 #[test]
 fn unusable_seeds_are_refused() {
     for token_type in ["hmac", "totp"] {
-        let with = |seed: &str| Init { token_type: Some(token_type.to_owned()), ..init("A", seed, "", "") };
+        let with_seed =
+            |seed: &str| Init { token_type: Some(token_type.to_owned()), ..init("A", seed, "", "") };
         assert_eq!(
-            refused(&with("31323z")).to_string(),
+            enroll_err(&with_seed("31323z")).to_string(),
             "The provided token seed contains non-hexadecimal characters"
         );
-        assert!(matches!(refused(&with("313")), Refusal::InvalidSeed(_)), "odd number of digits");
-        assert!(matches!(refused(&with(&"ab".repeat(600))), Refusal::InvalidSeed(_)), "too long");
+        assert!(matches!(enroll_err(&with_seed("313")), Refusal::InvalidSeed(_)), "odd number of digits");
+        assert!(matches!(enroll_err(&with_seed(&"ab".repeat(600))), Refusal::InvalidSeed(_)), "too long");
     }
 }
 
@@ -191,13 +198,13 @@ fn unusable_seeds_are_refused() {
 fn rejects_parameters_that_authenticator_apps_do_not_support() {
     for digits in [0, 5, 7, 9, 10, u32::MAX] {
         let request = Init { otplen: Some(digits), ..init("A", SEED, "", "") };
-        assert!(matches!(refused(&request), Refusal::InvalidParameter { .. }), "{digits} digits");
+        assert!(matches!(enroll_err(&request), Refusal::InvalidParameter { .. }), "{digits} digits");
     }
     for step in [0, 1, 29, 45, u64::MAX] {
         let request =
             Init { token_type: Some("totp".to_owned()), time_step: Some(step), ..init("A", SEED, "", "") };
         assert!(
-            matches!(refused(&request), Refusal::InvalidParameter { .. } | Refusal::Other(_)),
+            matches!(enroll_err(&request), Refusal::InvalidParameter { .. } | Refusal::Other(_)),
             "{step} s"
         );
     }
@@ -214,7 +221,7 @@ fn rejected_enrollment_writes_nothing() {
 #[test]
 fn type_must_be_known_and_cannot_change() {
     let unknown = Init { token_type: Some("tagespasswort".to_owned()), ..init("A", SEED, "", "") };
-    assert_eq!(refused(&unknown), Refusal::UnknownTokenType("tagespasswort".to_owned()));
+    assert_eq!(enroll_err(&unknown), Refusal::UnknownTokenType("tagespasswort".to_owned()));
     let mut state = alice_with_token();
     let other = Init { token_type: Some("totp".to_owned()), ..init("A", SEED, "", "") };
     assert!(matches!(state.run(&other), Err(Refusal::TokenTypeMismatch { .. })));
@@ -226,18 +233,18 @@ fn type_must_be_known_and_cannot_change() {
 fn owner_must_exist() {
     let request = init("A", SEED, "", "mallory");
     assert_eq!(
-        refused(&request),
+        enroll_err(&request),
         Refusal::UnknownOwner { login: "mallory".to_owned(), realm: "corp".to_owned() }
     );
-    let elsewhere = init("A", SEED, "", "alice@lab");
+    let wrong_realm = init("A", SEED, "", "alice@lab");
     assert_eq!(
-        refused(&elsewhere),
+        enroll_err(&wrong_realm),
         Refusal::UnknownOwner { login: "alice".to_owned(), realm: "lab".to_owned() }
     );
 }
 
 #[test]
-fn the_realm_is_the_one_named_or_the_default_one() {
+fn uses_the_requested_or_default_realm() {
     let enrolled = |user: &str, realm: Option<&str>| {
         let mut state = TestState::with_users();
         state.add_realm("second", &["staff"]);
@@ -329,7 +336,7 @@ fn scope_is_stored_and_sets_the_default_description() {
     }
     for malformed in ["{", r#"{"path":"validate"}"#, "validate", "[1]"] {
         let request = Init { scope: Some(malformed.to_owned()), ..init("A", SEED, "", "") };
-        assert!(matches!(refused(&request), Refusal::Other(_)), "{malformed}");
+        assert!(matches!(enroll_err(&request), Refusal::Other(_)), "{malformed}");
     }
 }
 

@@ -3,7 +3,7 @@
 use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, Rows};
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::Format;
-use tessera_core::import::owners::OwnerMode;
+use tessera_core::import::owner_mode::OwnerMode;
 use tessera_core::record::{Key, Pin, PolicyV1, Record, TokenType};
 use tessera_core::secret::Purpose;
 use tessera_core::user::{Owner, RealmName};
@@ -120,8 +120,8 @@ fn tokens_are_assigned_to_the_users_in_the_file() {
     );
     assert_eq!(state.token("B0").realms, [RealmName::from("corp")]);
     assert!(matches!(state.token("B1").pin, Pin::Hashed(_)));
-    let named: Vec<&str> = state.audit.iter().map(|row| &*row.user).collect();
-    assert_eq!(named, ["alice", "", "bob", ""]);
+    let audited_users: Vec<&str> = state.audit.iter().map(|row| &*row.user).collect();
+    assert_eq!(audited_users, ["alice", "", "bob", ""]);
 
     let mut state = TestState::with_users();
     assert_eq!(
@@ -271,7 +271,7 @@ fn random_pin_policy_applies_to_imports() {
 }
 
 #[test]
-fn the_counter_of_the_file_is_kept() {
+fn imported_counter_is_kept() {
     let mut state = TestState::with_users();
     let text = format!(
         "<Tokens><Token serial=\"S1\"><Applications><Application><Seed>{RFC_SEED}</Seed>\

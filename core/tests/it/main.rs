@@ -12,13 +12,13 @@
 mod authenticator;
 mod challenge;
 mod enroll;
-mod find;
 mod idempotency;
 mod import;
 mod import_batch;
-mod lock;
+mod lockout;
 mod losttoken;
 mod oath;
+mod otp_lookup;
 mod phone;
 mod policies;
 mod property;

@@ -2,7 +2,7 @@
 //!
 //! Cases for unimplemented features are listed in `docs/compatibility.md`.
 
-mod accounts;
+mod account_status;
 mod administration;
 mod authorization;
 mod autoassignment;
@@ -10,13 +10,13 @@ mod callback;
 mod challenge;
 mod delivery;
 mod enrollment;
-mod exhausted;
+mod expired_tokens;
 mod failover;
-mod fallback;
 mod first_login;
 mod forward;
 mod gettoken;
 mod guards;
+mod login_aliases;
 mod losttoken;
 mod manual;
 mod message;
@@ -29,7 +29,7 @@ mod rights;
 mod selfservice;
 mod sign_out;
 pub(crate) mod site;
-mod spelling;
+mod tokenless_user;
 
 /// Defines one test per entry; each starts with a fresh [`site::Site`].
 macro_rules! cases {

@@ -75,10 +75,10 @@ impl Run {
             TokenKind::Dpw => ("dpw", "12341234123412341234123412341234"),
             TokenKind::Yubico => ("yubico", ""),
         };
-        let given = (!seed.is_empty()).then(|| SecretText::from(seed));
+        let provided = (!seed.is_empty()).then(|| SecretText::from(seed));
         let mut state = with_token(&Init {
             token_type: Some(name.to_owned()),
-            seed: SeedSource { provided: given, generate: false },
+            seed: SeedSource { provided, generate: false },
             once: matches!(kind, TokenKind::PwOnce | TokenKind::SpassOnce),
             yubico_id: Some("vvincredible".to_owned()),
             ..init("A", "", "pin", "alice")

@@ -1,7 +1,7 @@
 //! Manual and automatic resynchronization of event-based tokens.
 
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;

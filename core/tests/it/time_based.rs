@@ -149,23 +149,23 @@ fn valid_otp_with_a_wrong_password_changes_nothing() {
 
 #[test]
 fn otps_outside_the_window_trigger_a_resync() {
-    let remembered = |state: &TestState| state.usage("T").auto_resync;
-    let memory = |distance| Some(AutoResync { counter: STEP + distance, due_at: None });
+    let resync_state = |state: &TestState| state.usage("T").auto_resync;
+    let resync_at = |distance| Some(AutoResync { counter: STEP + distance, due_at: None });
     let mut state = state();
     expect(&mut state, 20, false);
-    assert_eq!(remembered(&state), None, "switched off");
+    assert_eq!(resync_state(&state), None, "switched off");
     state.set("AutoResync", "True");
     expect(&mut state, 20, false);
-    assert_eq!(remembered(&state), memory(20));
+    assert_eq!(resync_state(&state), resync_at(20));
     expect(&mut state, 20, false);
     expect(&mut state, 11, false);
-    assert_eq!(remembered(&state), memory(20), "repeated and earlier OTPs are ignored");
+    assert_eq!(resync_state(&state), resync_at(20), "repeated and earlier OTPs are ignored");
     expect(&mut state, 24, false);
-    assert_eq!(remembered(&state), memory(24), "more than three steps apart");
+    assert_eq!(resync_state(&state), resync_at(24), "more than three steps apart");
     state.now = state.now.plus_seconds(3600);
     state.change_usage("T", |usage| usage.time_shift = -3600);
     expect(&mut state, 25, true);
-    assert_eq!(remembered(&state), None);
+    assert_eq!(resync_state(&state), None);
     assert_eq!(state.usage("T").next_counter, STEP + 26);
     assert_eq!(state.usage("T").time_shift, 25 * 30 - 3600);
 }

@@ -3,7 +3,7 @@
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
 use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::import::Rows;

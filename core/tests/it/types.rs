@@ -22,13 +22,13 @@ use crate::state::TestState;
 use crate::tokens::{check, init};
 
 /// Builds an enrollment request for alice's token `A`, with the PIN `pin`.
-fn of_type(token_type: &str, seed: &str) -> Init {
+fn init_for(token_type: &str, seed: &str) -> Init {
     Init { token_type: Some(token_type.to_owned()), ..init("A", seed, "pin", "alice") }
 }
 
 /// Runs an enrollment that must fail and returns the error.
 #[track_caller]
-fn refused(request: &Init) -> Refusal {
+fn enroll_err(request: &Init) -> Refusal {
     TestState::with_users().run(request).unwrap_err()
 }
 

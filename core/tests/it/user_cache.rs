@@ -5,7 +5,7 @@ use tessera_core::decide::admins::session::{AdminLogin, RevalidateAdmin};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::transaction::CheckStatus;
 use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial};
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::facts::{Administrator, Question, ResolverRef};
 use tessera_core::record::{Key, RealmV1, Record};
 use tessera_core::user::RealmName;

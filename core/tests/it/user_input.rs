@@ -2,7 +2,7 @@
 
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
-use tessera_core::decide::tokens::find::SerialByOtp;
+use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::facts::Question;
 
 use crate::state::TestState;
@@ -141,10 +141,10 @@ fn name_shared_by_two_users_is_rejected() {
 /// count as a failure.
 #[test]
 fn garbled_password_does_not_count_as_a_failure() {
-    let lost = |otp: &str| format!("h\u{fffd}h\u{fffd}{otp}");
+    let garbled = |otp: &str| format!("h\u{fffd}h\u{fffd}{otp}");
     let mut state = with_token(&init("A", SEED, "h\u{fc}h\u{fc}", "alice"));
     for _ in 0..3 {
-        assert!(!check(&mut state, "alice", &lost("870581")));
+        assert!(!check(&mut state, "alice", &garbled("870581")));
         let row = state.last_audit();
         assert!(row.info.contains("U+FFFD") && !row.success, "{}", row.info);
         assert_eq!(row.info.matches("U+FFFD").count(), 1);
@@ -153,13 +153,13 @@ fn garbled_password_does_not_count_as_a_failure() {
     assert!(check(&mut state, "alice", "h\u{fc}h\u{fc}870581"));
     // The resolver, which may count wrong passwords, is not asked either.
     pin_policy(&mut state, "otppin=password, challenge_response=*");
-    assert!(!check(&mut state, "alice", &lost("793334")));
+    assert!(!check(&mut state, "alice", &garbled("793334")));
     assert!(!state.questions.iter().any(|question| matches!(question, Question::CheckPassword { .. })));
     assert_eq!(state.usage("A").fail_count, 0);
     // If the PIN is ignored, so are encoding errors in it.
     pin_policy(&mut state, "otppin=ignore_pin");
-    assert!(check(&mut state, "alice", &lost("793334")));
-    assert!(!check(&mut state, "alice", &lost("000000")));
+    assert!(check(&mut state, "alice", &garbled("793334")));
+    assert!(!check(&mut state, "alice", &garbled("000000")));
     assert_eq!(state.usage("A").fail_count, 1);
 }
 

@@ -319,15 +319,15 @@ fn wrong_answers_are_counted() {
 fn a_serial_picks_one_of_the_users_own_tokens() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", RFC_SEED, "pin", "bob"));
-    let by = |user: &str, serial: &str| Check {
+    let request_for = |user: &str, serial: &str| Check {
         serial: Some(serial.to_owned()),
         ..check_request(user, "pin870581")
     };
     for (user, serial) in [("carol@lab", "A"), ("bob", "A"), ("bob", "*"), ("alice", "*"), ("alice", "B")] {
-        assert!(!run(&mut state, &by(user, serial)).accepted, "{user} {serial}");
+        assert!(!run(&mut state, &request_for(user, serial)).accepted, "{user} {serial}");
         assert_eq!((state.usage("A").fail_count, state.usage("B").fail_count), (0, 0));
     }
-    assert!(run(&mut state, &by("alice", "A")).accepted);
+    assert!(run(&mut state, &request_for("alice", "A")).accepted);
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn otp_matching_several_tokens_is_rejected_and_consumed() {
 }
 
 #[test]
-fn type_narrows_the_tokens() {
+fn type_parameter_filters_tokens() {
     let mut state = alice_with_token();
     for (requested, accepted) in [("totp", false), ("HMAC", true)] {
         let request = Check { token_type: Some(requested.to_owned()), ..check_request("alice", "pin870581") };
@@ -466,12 +466,16 @@ fn resolver_password_can_replace_the_pin() {
     assert_eq!(state.usage("A").next_counter, 0, "a wrong password does not consume the OTP");
     state.questions.clear();
     expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
-    let asks_password = |state: &TestState| {
+    let checked_password = |state: &TestState| {
         state.questions.iter().filter(|question| matches!(question, Question::CheckPassword { .. })).count()
     };
-    assert_eq!(asks_password(&state), 1, "the full input is checked once, as a possible challenge trigger");
+    assert_eq!(
+        checked_password(&state),
+        1,
+        "the full input is checked once, as a possible challenge trigger"
+    );
     expect(&mut state, "alice", "alice-password870581", true, ALICE);
-    assert_eq!(asks_password(&state), 2);
+    assert_eq!(checked_password(&state), 2);
     assert_eq!(state.usage("A").fail_count, 0);
 }
 
@@ -506,12 +510,12 @@ fn last_use_is_recorded_if_configured() {
 fn login_has_exactly_four_dependencies() {
     let mut state = alice_with_token();
     let decision = state.decide(&check_request("alice", "pin870581"));
-    let depends: Vec<Dependency> =
+    let dependencies: Vec<Dependency> =
         decision.txn.expects.into_iter().map(|expected| expected.dependency).collect();
     let serial = Serial::from("A");
     let owner = Owner { resolver: TestState::spec("staff"), user_id: UserId::from("u1") };
     assert_eq!(
-        depends,
+        dependencies,
         [
             Dependency::Record(Key::Token(serial.clone())),
             Dependency::Record(Key::Usage(serial.clone())),

@@ -6,7 +6,7 @@ use tessera_core::audit::HistoryRow;
 use tessera_raft::cluster::{ChainHash, HistoryHead};
 use tessera_raft::history::chain_row;
 
-use super::seal::PublicKey;
+use super::signing::PublicKey;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExportVerifyError {
@@ -50,11 +50,11 @@ impl ExportVerifier {
         if let HistoryRow::Seal(seal) = row {
             let hash_matches = self.recent.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
             // A signature for rows before the export proves nothing about those in it.
-            let within = self.recent.contains_key(&seal.number);
+            let is_in_export = self.recent.contains_key(&seal.number);
             if !hash_matches || !self.key.verifies(seal) {
                 return Err(ExportVerifyError::Seal(number));
             }
-            if within {
+            if is_in_export {
                 self.seals += 1;
                 self.signed = seal.number;
                 self.recent = self.recent.split_off(&seal.number);

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use tessera_core::decide::cluster::membership::format_id_list;
+use tessera_core::decide::cluster::node_registry::format_id_list;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{Member, PROMOTION_LAG};
 
@@ -107,14 +107,14 @@ pub(super) fn check_removal(
     Err(ChangeRefused(format!(
         "removing node {node} would lose quorum: it would leave {} voting, of which {} not respond ({need} of {} \
          needed, {have} available). Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
-        nodes_text(&rest),
+        format_nodes(&rest),
         ids_with_verb(&dead),
         rest.len(),
         dead.first().copied().unwrap_or_default(),
     )))
 }
 
-fn nodes_text(ids: &BTreeSet<u64>) -> String {
+fn format_nodes(ids: &BTreeSet<u64>) -> String {
     let noun = if ids.len() == 1 { "node" } else { "nodes" };
     format!("{noun} {}", format_id_list(ids.iter().copied()))
 }
@@ -147,7 +147,7 @@ pub(super) fn next(record: &NodesV1, view: &ClusterView, rules: &AutopilotSettin
 }
 
 impl Planner<'_> {
-    fn recorded(&self) -> impl Iterator<Item = (u64, &NodeMemberV1)> {
+    fn recorded_members(&self) -> impl Iterator<Item = (u64, &NodeMemberV1)> {
         self.record.nodes.iter().filter_map(|(id, entry)| match entry {
             NodeEntry::Member(member) => Some((*id, member)),
             NodeEntry::Expected | NodeEntry::Invited(_) | NodeEntry::Retired(_) => None,
@@ -164,7 +164,7 @@ impl Planner<'_> {
 
     /// Retires a node once its replacement is a voter, or has taken over its address.
     fn finish_replacement(&self) -> Option<Step> {
-        self.recorded().find_map(|(new, member)| {
+        self.recorded_members().find_map(|(new, member)| {
             let old = member.replaces.filter(|old| self.is_member(*old))?;
             let same_address =
                 self.view.members.get(&old).is_some_and(|address| *address.raft_addr == *member.raft_addr);
@@ -175,8 +175,8 @@ impl Planner<'_> {
 
     /// Removes a member whose ID is retired.
     fn remove(&self) -> Option<Step> {
-        let unwanted = self.view.members.keys().copied().filter(|id| !self.is_member(*id));
-        for id in unwanted {
+        let to_remove = self.view.members.keys().copied().filter(|id| !self.is_member(*id));
+        for id in to_remove {
             if !self.view.voters.contains(&id) {
                 return Some(Step::Remove(id));
             }
@@ -203,15 +203,16 @@ impl Planner<'_> {
 
     /// Adds a recorded member that Raft does not know yet, or updates its address.
     fn admit(&self) -> Option<Step> {
-        self.recorded().find_map(|(id, member)| {
+        self.recorded_members().find_map(|(id, member)| {
             let address =
                 Member { raft_addr: member.raft_addr.to_string(), api_url: member.api_url.to_string() };
             match self.view.members.get(&id) {
                 Some(known) if *known == address => None,
                 Some(_) => Some(Step::Move(id, address)),
                 None => {
-                    let taken = self.view.members.values().any(|known| known.raft_addr == address.raft_addr);
-                    (!taken).then_some(Step::AddLearner(id, address))
+                    let is_in_use =
+                        self.view.members.values().any(|known| known.raft_addr == address.raft_addr);
+                    (!is_in_use).then_some(Step::AddLearner(id, address))
                 }
             }
         })
@@ -219,7 +220,7 @@ impl Planner<'_> {
 
     /// Promotes a learner that has caught up.
     fn promote(&self) -> Option<Step> {
-        self.recorded().find_map(|(id, member)| {
+        self.recorded_members().find_map(|(id, member)| {
             let waiting = self.view.members.contains_key(&id) && !self.view.voters.contains(&id);
             let health = self.health(id);
             let wait = if member.first { Duration::ZERO } else { self.rules.promote_after };

@@ -35,8 +35,8 @@ const VERSION: u8 = 1;
 const HEADER_LEN: usize = 46;
 /// Bytes before the chunks.
 const HEADER_AND_MAC_LEN: usize = 78;
-const TAG: usize = 16;
-const CHUNK: u32 = 64 * 1024;
+const TAG_LEN: usize = 16;
+const CHUNK_LEN: u32 = 64 * 1024;
 /// Maximum chunk size accepted when reading a file.
 const CHUNK_MAX: u32 = 16 * 1024 * 1024;
 /// RFC 9106 section 4, second recommended option: 64 MiB, 3 passes, 4 lanes.
@@ -264,7 +264,7 @@ impl<W: Write> Sealer<W> {
             return Err(ContainerError::WeakPassphrase);
         }
         let cost = if secret.is_random() { NO_COST } else { COST };
-        let head = Header { source: secret.source(), salt: entropy::bytes()?, cost, chunk: CHUNK };
+        let head = Header { source: secret.source(), salt: entropy::bytes()?, cost, chunk: CHUNK_LEN };
         let bytes = head.encode();
         let keys = secret.keys(&head, &bytes)?;
         let tag = hmac_sha256(&*keys.head, &[&bytes]);
@@ -291,7 +291,7 @@ impl<W: Write> Sealer<W> {
 
 impl<W: Write> Write for Sealer<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let limit = usize::try_from(CHUNK).unwrap_or(usize::MAX);
+        let limit = usize::try_from(CHUNK_LEN).unwrap_or(usize::MAX);
         if self.chunk.len() >= limit {
             // More data follows, so this is not the last chunk.
             self.write_chunk(false)?;
@@ -346,25 +346,25 @@ impl<R: Read> Decryptor<R> {
             && !mac_matches(&keys)
         {
             // Version 0.1.0 treated a byte order mark in the passphrase file as part of the passphrase.
-            let marked = SecretText::new(format!("\u{feff}{}", passphrase.expose()));
-            keys = BackupSecret::Passphrase(marked).keys(&head, &bytes)?;
+            let with_bom = SecretText::new(format!("\u{feff}{}", passphrase.expose()));
+            keys = BackupSecret::Passphrase(with_bom).keys(&head, &bytes)?;
         }
         if !mac_matches(&keys) {
             return Err(ContainerError::WrongSecret(given));
         }
-        let stored_len = usize::try_from(head.chunk).unwrap_or(usize::MAX).saturating_add(TAG);
+        let stored_len = usize::try_from(head.chunk).unwrap_or(usize::MAX).saturating_add(TAG_LEN);
         let next = read_up_to(&mut input, stored_len).map_err(io_error("read"))?;
         let chunk = Zeroizing::new(Vec::new());
         Ok(Self { input, cipher: keys.data, stored_len, next, chunk, offset: 0, number: 0, ended: false })
     }
 
     fn open_next(&mut self) -> Result<(), ContainerError> {
-        let following = if self.next.len() < self.stored_len {
+        let lookahead = if self.next.len() < self.stored_len {
             Vec::new()
         } else {
             read_up_to(&mut self.input, self.stored_len).map_err(io_error("read"))?
         };
-        let current = std::mem::replace(&mut self.next, following);
+        let current = std::mem::replace(&mut self.next, lookahead);
         let last = self.next.is_empty();
         let opened = |last: bool| {
             let mut chunk = Zeroizing::new(current.clone());
@@ -376,7 +376,7 @@ impl<R: Read> Decryptor<R> {
         self.chunk = match opened(last) {
             Ok(chunk) => chunk,
             // The chunk is missing, or is valid but not marked as the last one.
-            Err(_) if last && (current.len() < TAG || opened(false).is_ok()) => {
+            Err(_) if last && (current.len() < TAG_LEN || opened(false).is_ok()) => {
                 return Err(ContainerError::Truncated);
             }
             // A truncated chunk cannot be distinguished from a modified one.

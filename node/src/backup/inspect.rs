@@ -5,7 +5,7 @@ use std::path::Path;
 
 use tessera_core::record::{Key, Record};
 use tessera_core::secret::{KeyId, Keyring};
-use tessera_raft::archive::{ArchiveHeader, ArchiveKey};
+use tessera_raft::backup_archive::{ArchiveHeader, ArchiveKey};
 
 use super::{BackupError, BackupSecret, archive_error, open};
 use crate::keys::{ClusterKeys, hex};
@@ -80,7 +80,7 @@ pub fn inspect(
     let mut counts = BTreeMap::new();
     let mut unreadable: BTreeMap<KeyId, u64> = BTreeMap::new();
     while let Some((key, slot)) = opened.archive.next_record().map_err(archive_error(path))? {
-        *counts.entry(kind(&key)).or_default() += 1;
+        *counts.entry(record_label(&key)).or_default() += 1;
         if let Some(ring) = &ring {
             count_unreadable(&key, &slot.record, ring, &mut unreadable);
         }
@@ -103,12 +103,14 @@ pub fn inspect(
 /// Rejects keys that differ from those the archive was written with. Missing keys are allowed here.
 fn check_keys(header: &ArchiveHeader, ring: &Keyring) -> Result<(), BackupError> {
     for key in &header.keys {
-        let held = ring.check_value(KeyId(key.id));
-        if held.is_some_and(|held| !key.check.is_empty() && held.as_slice() != key.check.as_slice()) {
+        let check_value = ring.check_value(KeyId(key.id));
+        if check_value.is_some_and(|check_value| {
+            !key.check.is_empty() && check_value.as_slice() != key.check.as_slice()
+        }) {
             return Err(BackupError::WrongKeys(format!(
                 "key {} of the cluster key file does not match the backup: its check value is {}, expected {}",
                 key.id,
-                hex(held.as_ref().map_or(&[], <[u8; 8]>::as_slice)),
+                hex(check_value.as_ref().map_or(&[], <[u8; 8]>::as_slice)),
                 hex(&key.check)
             )));
         }
@@ -127,7 +129,7 @@ fn count_unreadable(key: &Key, record: &Record, ring: &Keyring, unreadable: &mut
 }
 
 /// Returns the plural label for a record's type.
-const fn kind(key: &Key) -> &'static str {
+const fn record_label(key: &Key) -> &'static str {
     match key {
         Key::Token(_) => "tokens",
         Key::Usage(_) => "token usages",

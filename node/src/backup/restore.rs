@@ -11,7 +11,7 @@ use tessera_core::decision::Step;
 use tessera_core::facts::{Caller, Facts};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::Txn;
-use tessera_raft::archive::ArchiveHeader;
+use tessera_raft::backup_archive::ArchiveHeader;
 use tessera_raft::cluster::{Member, State};
 use tessera_raft::restore::RestoreTarget;
 
@@ -67,7 +67,7 @@ pub fn restore(
     let mut restored = RestoreSummary::default();
     let archive = open(path, secret)?.archive;
     target.restore(archive, |state| {
-        let (reply, txn) = adapt(state, &keys, config, &header, options)?;
+        let (reply, txn) = decide_restore(state, &keys, config, &header, options)?;
         restored = reply;
         Ok(txn)
     })?;
@@ -83,7 +83,7 @@ fn target(config: &NodeConfig) -> RestoreTarget {
     }
 }
 
-fn adapt(
+fn decide_restore(
     state: &State,
     keys: &ClusterKeys,
     config: &NodeConfig,

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use super::reader::Reader;
+use super::values::Reader;
 use super::wildcard_address;
 
 /// `[radius]`.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tessera_core::secret::SecretText;
 
-use super::check;
+use super::check_files;
 use crate::tls::TlsFiles;
 
 /// `[node]`.
@@ -69,7 +69,7 @@ impl JoinToken {
         match self {
             Self::Text(text) => Ok(text.clone()),
             Self::File(path) => {
-                check::password(path).map_err(|problem| format!("{}: {problem}", path.display()))
+                check_files::password(path).map_err(|problem| format!("{}: {problem}", path.display()))
             }
         }
     }

@@ -249,17 +249,17 @@ fn parses_join_addresses_and_token() {
 
 #[test]
 fn https_needs_both_files_and_plain_http_is_opt_in() {
-    let quiet = MINIMAL.replace("plain = true", "");
+    let base = MINIMAL.replace("plain = true", "");
     let cases = [
-        (quiet.clone(), "http.certificate_file: is missing"),
-        (format!("{quiet}certificate_file = \"a.pem\"\n"), "http.private_key_file is missing"),
-        (format!("{quiet}private_key_file = \"a.pem\"\n"), "http.certificate_file is missing"),
+        (base.clone(), "http.certificate_file: is missing"),
+        (format!("{base}certificate_file = \"a.pem\"\n"), "http.private_key_file is missing"),
+        (format!("{base}private_key_file = \"a.pem\"\n"), "http.certificate_file is missing"),
     ];
     for (text, expected) in cases {
         let problems = parse(&text, &[]).unwrap_err();
         assert!(problems.iter().any(|problem| problem.contains(expected)), "{expected}\n{problems:#?}");
     }
-    let both = format!("{quiet}certificate_file = \"a.pem\"\nprivate_key_file = \"b.pem\"\n");
+    let both = format!("{base}certificate_file = \"a.pem\"\nprivate_key_file = \"b.pem\"\n");
     assert_eq!(parse(&both, &[]).unwrap().http.url, "https://otp1.example.com:7480");
 }
 

@@ -10,9 +10,9 @@ use tessera_core::user::TransactionId;
 /// The parts of a request that the loop needs. The typed reply stays with the caller.
 pub(super) struct Job<'a> {
     pub(super) rules: &'a mut RequestHandler<'a>,
-    pub(super) terms: RequestMeta,
+    pub(super) meta: RequestMeta,
     pub(super) queue_key: Option<String>,
-    pub(super) lists: bool,
+    pub(super) needs_read_barrier: bool,
     pub(super) slow: bool,
     pub(super) questions_max: usize,
     /// Collects the challenges whose messages could not be delivered.
@@ -23,9 +23,9 @@ impl<'a> Job<'a> {
     pub(super) fn new<R: Request>(request: &R, rules: &'a mut RequestHandler<'a>) -> Self {
         Self {
             rules,
-            terms: RequestMeta::of::<R>(),
+            meta: RequestMeta::of::<R>(),
             queue_key: request.queue_key(),
-            lists: R::NEEDS_READ_BARRIER,
+            needs_read_barrier: R::NEEDS_READ_BARRIER,
             slow: R::SLOW,
             questions_max: R::QUESTIONS_MAX,
             undelivered: Vec::new(),

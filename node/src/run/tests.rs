@@ -8,7 +8,7 @@ use tessera_core::decision::Stop;
 use tessera_core::facts::{ForwardedLogin, ResolverRef};
 use tessera_core::record::{Key, Record, ResolverKind, ResolverV1, RevocationV1};
 use tessera_core::secret::SecretText;
-use tessera_core::state::{ScanStep, Slot, TokenStep};
+use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
 use tessera_core::txn::Dependency;
 use tokio::sync::Barrier;
 
@@ -31,8 +31,8 @@ impl StateRead for OneRecord {
     fn index_len(&self, _index: &IndexKey) -> usize {
         0
     }
-    fn scan(&self, _from: &Key, _step: ScanStep<'_>) {}
-    fn tokens<'s>(&'s self, _from: &str, _step: TokenStep<'_, 's>) {}
+    fn scan(&self, _from: &Key, _step: ScanVisitor<'_>) {}
+    fn tokens<'s>(&'s self, _from: &str, _step: TokenScanVisitor<'_, 's>) {}
     fn time(&self) -> UnixMillis {
         UnixMillis(1000)
     }

@@ -112,7 +112,7 @@ fn without_key(dir: &Path) -> NodeConfig {
     config
 }
 
-fn restored_from(
+fn restore_golden(
     backup: &GoldenBackup,
     config: &NodeConfig,
     dir: &Path,
@@ -121,7 +121,7 @@ fn restored_from(
     restore(Path::new(backup.path), &backup_secret(dir, backup), config, options)
 }
 
-async fn accepted(node: &Node, serial: &str, pass: &str) -> bool {
+async fn is_accepted(node: &Node, serial: &str, pass: &str) -> bool {
     let (serial, pass) = (Some(serial.to_owned()), Some(pass.into()));
     let request = CheckSerial(Check { serial, pass, ..Check::default() });
     node.run(request, Caller::default()).await.unwrap().unwrap().accepted
@@ -138,11 +138,11 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
     assert_eq!((key.sealed, key.unreadable), (backup.secrets, 0));
 
     let config = without_key(dir.path());
-    assert!(restored_from(backup, &config, dir.path()).unwrap().wrote_key_file);
+    assert!(restore_golden(backup, &config, dir.path()).unwrap().wrote_key_file);
     let node = start_ready(config).await;
-    assert!(!accepted(&node, backup.token, "1234755224").await, "a used OTP must stay invalid");
-    assert!(!accepted(&node, backup.token, "1235287082").await, "wrong PIN");
-    assert!(accepted(&node, backup.token, "1234287082").await);
+    assert!(!is_accepted(&node, backup.token, "1234755224").await, "a used OTP must stay invalid");
+    assert!(!is_accepted(&node, backup.token, "1235287082").await, "wrong PIN");
+    assert!(is_accepted(&node, backup.token, "1234287082").await);
     (node, dir)
 }
 
@@ -178,7 +178,7 @@ async fn a_backup_of_format_level_4_is_restored_and_keeps_its_defaults() {
 fn nothing_is_written_if_keys_do_not_match() {
     let dir = tempfile::tempdir().unwrap();
     let config = single(dir.path()).unwrap();
-    let error = restored_from(&LEVEL_1, &config, dir.path()).unwrap_err();
+    let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(
         matches!(&error, BackupError::WrongKeys(text) if text.contains("does not match the backup")),
         "{error}"
@@ -189,7 +189,7 @@ fn nothing_is_written_if_keys_do_not_match() {
     keys.add().unwrap();
     keys.remove(KeyId(1)).unwrap();
     keys.replace(&config.cluster.key_file).unwrap();
-    let error = restored_from(&LEVEL_1, &config, dir.path()).unwrap_err();
+    let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(matches!(&error, BackupError::WrongKeys(text) if text.contains("lacks key 1")), "{error}");
     assert!(!config.node.data_dir.exists());
 }
@@ -199,17 +199,17 @@ fn the_old_cluster_id_and_a_used_directory_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     let mut config = without_key(dir.path());
     config.cluster.id = "4c687883-7865-426f-827e-fdb6437b1555".to_owned();
-    let error = restored_from(&LEVEL_1, &config, dir.path()).unwrap_err();
+    let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(error.to_string().contains("old nodes cannot connect"), "{error}");
     config.cluster.id = tessera_node::testing::CLUSTER_ID.to_owned();
     std::fs::create_dir(&config.node.data_dir).unwrap();
     let left: PathBuf = config.node.data_dir.join("wal.lock");
     std::fs::write(&left, "").unwrap();
-    let error = restored_from(&LEVEL_1, &config, dir.path()).unwrap_err();
+    let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(error.to_string().contains("is not empty"), "{error}");
     std::fs::remove_file(&left).unwrap();
     assert!(!config.cluster.key_file.exists(), "the key file must not be written before all checks pass");
-    restored_from(&LEVEL_1, &config, dir.path()).unwrap();
+    restore_golden(&LEVEL_1, &config, dir.path()).unwrap();
 }
 
 /// A browser download has the same format as a file created by the CLI.

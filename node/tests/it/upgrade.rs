@@ -74,12 +74,12 @@ async fn migrates_version_0_1_data_without_other_changes() {
     let before = tokens(&node);
     assert!(urls(&node).iter().all(|url| url.contains(URL_PASSWORD)), "{:?}", urls(&node));
     ready(&node).await;
-    let repaired = async {
+    let migration_done = async {
         while !ALL.iter().all(|name| is_done(&*node.store().view(), name)) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(HANG_GUARD, repaired).await.unwrap();
+    tokio::time::timeout(HANG_GUARD, migration_done).await.unwrap();
     assert!(node.store().view().format_level() >= UPGRADES_LEVEL);
 
     let after = tokens(&node);
@@ -87,7 +87,7 @@ async fn migrates_version_0_1_data_without_other_changes() {
         |token: &TokenV1| token.realms.iter().map(|realm| realm.as_str()).collect::<Vec<_>>().join(" ");
     let both = "branch office";
     assert_eq!((before.len(), after.len()), (6, 6));
-    for (serial, stored, repaired) in [
+    for (serial, stored, migration_done) in [
         ("ASSIGNED", both, "branch"),
         ("CHOSEN", both, both),
         ("DEFAULT", both, "office"),
@@ -95,7 +95,7 @@ async fn migrates_version_0_1_data_without_other_changes() {
         ("NAMED", both, "branch"),
         ("REMOTE", "", ""),
     ] {
-        assert_eq!([realms(&before[serial]), realms(&after[serial])], [stored, repaired], "{serial}");
+        assert_eq!([realms(&before[serial]), realms(&after[serial])], [stored, migration_done], "{serial}");
     }
     for (serial, token) in after.iter().filter(|(serial, _)| *serial != "REMOTE") {
         let old = TokenV1 { realms: token.realms.clone(), ..TokenV1::clone(&before[serial]) };

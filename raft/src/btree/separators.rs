@@ -28,7 +28,7 @@ impl Separators {
     }
 
     /// Modifies the keys, which must remain sorted.
-    pub(super) fn change<T>(&mut self, change: impl FnOnce(&mut Vec<Separator>) -> T) -> T {
+    pub(super) fn modify<T>(&mut self, change: impl FnOnce(&mut Vec<Separator>) -> T) -> T {
         let changed = change(&mut self.keys);
         *self = Self::new(std::mem::take(&mut self.keys));
         changed

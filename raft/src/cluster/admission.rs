@@ -9,8 +9,8 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::{ClusterError, JoinRequest, Member, RandomId, Store};
-use crate::identity::random;
-use crate::lock::locked;
+use crate::identity_file::random_id;
+use crate::mutex::locked;
 use crate::proto::OrderRequest;
 use crate::proto::join_reply::Reply;
 use crate::proto::order_request::Order;
@@ -72,7 +72,7 @@ impl Store {
         if self.is_admitted() || self.is_initialized() {
             return Err(ClusterError::AlreadyInitialized);
         }
-        self.admit_as(random()?, true).await?;
+        self.admit_as(random_id()?, true).await?;
         self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.advertised.clone())])).await
     }
 
@@ -90,9 +90,9 @@ impl Store {
     }
 
     async fn admit_as(&self, genesis: RandomId, founder: bool) -> Result<(), ClusterError> {
-        let own = self.inner.identity.clone();
-        let written = tokio::task::spawn_blocking(move || own.admit(genesis, founder)).await;
-        Ok(written.map_err(|_| ClusterError::Stopping)??)
+        let identity = self.inner.identity.clone();
+        let result = tokio::task::spawn_blocking(move || identity.admit(genesis, founder)).await;
+        Ok(result.map_err(|_| ClusterError::Stopping)??)
     }
 
     /// Sends a join request to the node at `address`.

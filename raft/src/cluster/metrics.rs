@@ -25,8 +25,8 @@ impl Store {
             queued: count(inner.batcher.queued()),
             refused: read(&batches.refused),
             unknown: read(&batches.unknown),
-            batch_last_micros: read(&batches.times.last),
-            batch_max_micros: batches.times.max.swap(0, Ordering::Relaxed),
+            batch_last_micros: read(&batches.latency.last),
+            batch_max_micros: batches.latency.max.swap(0, Ordering::Relaxed),
             commits: read(&inner.counters.commits),
             conflicts: read(&inner.counters.conflicts),
             commit_failures: read(&inner.counters.failures),
@@ -54,7 +54,7 @@ impl Store {
             history_failures: history.failures,
             checkpoint_index: checkpoints.newest().map_or(0, |checkpoint| checkpoint.index),
             digest_micros: read(&checkpoints.digest_micros),
-            diverged_nodes: count(checkpoints.diverged().len()),
+            diverged_nodes: count(checkpoints.diverged_nodes().len()),
             divergences: read(&checkpoints.divergences),
         }
     }
@@ -63,8 +63,8 @@ impl Store {
     pub fn distributions(&self) -> StoreDistributions {
         let batches = &self.inner.batcher.counters;
         StoreDistributions {
-            commit_micros: self.inner.counters.times.read(),
-            batch_micros: batches.times.histogram.read(),
+            commit_micros: self.inner.counters.latency.read(),
+            batch_micros: batches.latency.histogram.read(),
             batch_commands: batches.sizes.read(),
             sync_micros: self.inner.wal.syncs.histogram.read(),
         }

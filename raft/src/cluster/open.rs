@@ -12,32 +12,32 @@ use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
 
-use super::{RaftRuntime, Store, maintenance};
+use super::{RaftRuntime, Store, background_tasks};
 use crate::batcher::Batcher;
-use crate::checkpoint::DivergenceChecker;
-use crate::clock::Clock;
+use crate::client_sessions::Sessions;
+use crate::cluster_time::Clock;
 use crate::config::{InvalidConfig, StoreConfig};
 use crate::context::{CommitCounters, NodeContext};
 use crate::disk::{DiskSpace, MIN_FREE_BYTES};
+use crate::divergence_check::DivergenceChecker;
 use crate::election::{self, ElectionDriver, ElectionTimers};
-use crate::health::Health;
 use crate::history::{History, HistoryError};
-use crate::identity::{IdentityError, NodeIdentity};
-use crate::job::spawn_critical;
+use crate::identity_file::{IdentityError, NodeIdentity};
 use crate::log_store::{LogOpenError, LogStore};
 use crate::membership::MembershipManager;
 use crate::proposer::Proposer;
 use crate::read_index::ReadIndexBatcher;
-use crate::sessions::Sessions;
+use crate::readiness::Health;
 use crate::snapshot::{SnapshotDir, SnapshotError};
 use crate::state_machine::{HistorySink, StateMachine};
+use crate::supervisor::spawn_critical;
 use crate::transport::client::Peers;
 use crate::transport::forward_client::Forwarder;
-use crate::transport::join::JoinQueue;
+use crate::transport::join_queue::JoinQueue;
 use crate::transport::{APPEND_TIMEOUT, Network};
 use crate::type_config::{ClusterId, Member};
 use crate::wal::WalConfig;
-use crate::{fault, server};
+use crate::{fault_injection, server};
 
 #[derive(Debug, Error)]
 pub enum OpenError {
@@ -92,7 +92,9 @@ struct Storage {
 }
 
 fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, OpenError> {
-    if let Some(space) = DiskSpace::of(&config.data_dir).ok().filter(|space| space.free < MIN_FREE_BYTES) {
+    if let Some(space) =
+        DiskSpace::for_path(&config.data_dir).ok().filter(|space| space.free < MIN_FREE_BYTES)
+    {
         return Err(OpenError::DiskFull { path: config.data_dir.clone(), free: space.free });
     }
     let identity = NodeIdentity::open(&config.data_dir, cluster, config.node_id)?;
@@ -131,7 +133,7 @@ fn raft_config(config: &StoreConfig) -> Result<Arc<Config>, OpenError> {
         election_timeout_max: config.timing.election_max_ms,
         install_snapshot_timeout: 60_000,
         snapshot_policy: SnapshotPolicy::Never,
-        max_in_snapshot_log_to_keep: fault::keep_entries().unwrap_or(config.snapshot.keep_entries),
+        max_in_snapshot_log_to_keep: fault_injection::keep_entries().unwrap_or(config.snapshot.keep_entries),
         replication_lag_threshold: config.snapshot.keep_entries.max(1),
         // `ElectionDriver` starts elections instead, after a pre-vote.
         enable_elect: false,
@@ -157,9 +159,9 @@ pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
         .map_err(OpenError::Runtime)?;
     let runtime = RaftRuntime::new(runtime);
     let handle = runtime.handle.clone();
-    let started =
+    let startup =
         async move { Ok(Store { inner: start(config, cluster).await?, runtime: Arc::new(runtime) }) };
-    handle.spawn(started).await.map_err(raft_error)?
+    handle.spawn(startup).await.map_err(raft_error)?
 }
 
 /// Opens the storage, wires up the components and starts their tasks. Must run on the Raft runtime.
@@ -252,5 +254,5 @@ fn start_tasks(context: &Arc<NodeContext>) {
     spawn_critical(raft, driver.run());
     let heartbeats = election::heartbeat_loop(raft.clone(), peers.clone(), health.clone(), config.timing);
     spawn_critical(raft, heartbeats);
-    maintenance::start(context);
+    background_tasks::start(context);
 }

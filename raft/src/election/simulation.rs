@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use super::*;
 use crate::batch::Batch;
 use crate::config::{NodeTls, StoreConfig};
-use crate::level::FORMAT_LEVEL;
+use crate::format_level::FORMAT_LEVEL;
 use crate::log_store::memory::MemoryLog;
 use crate::snapshot::SnapshotDir;
 use crate::state_machine::StateMachine;
@@ -26,7 +26,7 @@ use network::{Endpoint, Network, RunningNode};
 
 const NODES: [NodeId; 5] = [1, 2, 3, 4, 5];
 /// Timeout in simulated time. An election normally takes about a second.
-const ELECTION_LIMIT: Duration = Duration::from_secs(30);
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug)]
 enum Target {
@@ -82,7 +82,7 @@ impl Cluster {
         for id in NODES {
             cluster.start(id).await;
         }
-        cluster.network.running(1).unwrap().raft.initialize(BTreeSet::from([1, 2, 3])).await.unwrap();
+        cluster.network.running_node(1).unwrap().raft.initialize(BTreeSet::from([1, 2, 3])).await.unwrap();
         assert!(cluster.can_commit(&NODES.into()).await);
         cluster
     }
@@ -119,7 +119,7 @@ impl Cluster {
             health,
             timing,
             node,
-            jitter: Box::new(move || network.millis(JITTER_MS)),
+            jitter: Box::new(move || network.random_delay(JITTER_MS)),
         };
         self.tasks.entry(node).or_default().spawn(driver.run());
     }
@@ -134,7 +134,7 @@ impl Cluster {
 
     /// Returns the leader with the highest vote among the given nodes.
     fn leader(&self, candidates: &BTreeSet<NodeId>) -> Option<(NodeId, Raft<TypeConfig>)> {
-        let rafts = candidates.iter().filter_map(|id| Some((*id, self.network.running(*id)?.raft)));
+        let rafts = candidates.iter().filter_map(|id| Some((*id, self.network.running_node(*id)?.raft)));
         let leaders = rafts.filter(|(_, raft)| server_metrics(raft).state.is_leader());
         leaders.max_by_key(|(_, raft)| server_metrics(raft).vote.leader_id)
     }
@@ -175,7 +175,7 @@ impl Cluster {
 
     /// Returns true if one of `nodes` commits an entry before the timeout.
     async fn can_commit(&self, nodes: &BTreeSet<NodeId>) -> bool {
-        let deadline = Instant::now() + ELECTION_LIMIT;
+        let deadline = Instant::now() + ELECTION_TIMEOUT;
         while Instant::now() < deadline {
             if let Some((_, raft)) = self.leader(nodes)
                 && let Ok(Ok(_)) = timeout(Duration::from_secs(1), raft.client_write(empty_batch())).await

@@ -20,7 +20,7 @@ pub(super) fn key(number: u64, part: u16) -> [u8; 10] {
 }
 
 /// Extracts the block's first row number from a key.
-pub(super) fn number_of(key: &[u8]) -> Option<u64> {
+pub(super) fn row_number(key: &[u8]) -> Option<u64> {
     key.first_chunk::<8>().map(|number| u64::from_be_bytes(*number))
 }
 
@@ -30,7 +30,7 @@ pub(super) fn read_block(
     value: &[u8],
     parts: &mut sled::Iter,
 ) -> Result<Vec<ChainedRow>, HistoryError> {
-    let number = number_of(first_key).ok_or(HistoryError::CorruptRow(0))?;
+    let number = row_number(first_key).ok_or(HistoryError::CorruptRow(0))?;
     let corrupt = || HistoryError::CorruptRow(number);
     let (count, bytes) =
         value.split_first_chunk::<2>().filter(|_| first_key == key(number, 0)).ok_or_else(corrupt)?;

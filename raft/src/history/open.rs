@@ -7,10 +7,10 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::index::Index;
+use super::search_index::Index;
 use super::{
     ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, Counters, HistoryError, HistoryHead, HistoryReader,
-    catch_sled_panic, key, number_of, read_anchor,
+    catch_sled_panic, key, read_anchor, row_number,
 };
 use crate::disk::{DiskSpace, io_error};
 use crate::error_chain::with_source;
@@ -23,7 +23,7 @@ const LOCK_POLL: Duration = Duration::from_millis(20);
 /// Meta tree key for the anchor's row number at the last compaction.
 const COMPACTED_KEY: &[u8] = b"rewritten";
 /// Minimum number of removed rows that justifies a compaction.
-const REMOVED_MIN: u64 = if cfg!(test) { 1000 } else { 100_000 };
+const COMPACTION_MIN_ROWS: u64 = if cfg!(test) { 1000 } else { 100_000 };
 
 pub(super) struct OpenDatabase {
     pub(super) db: sled::Db,
@@ -72,7 +72,7 @@ fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
 }
 
 /// Deletes the files whose names match. Returns true if there were any.
-fn remove_files(dir: &Path, unwanted: impl Fn(&str) -> bool) -> Result<bool, HistoryError> {
+fn remove_files(dir: &Path, is_match: impl Fn(&str) -> bool) -> Result<bool, HistoryError> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
@@ -81,7 +81,7 @@ fn remove_files(dir: &Path, unwanted: impl Fn(&str) -> bool) -> Result<bool, His
     let mut removed = false;
     for entry in entries {
         let path = entry.map_err(io_error("read", dir))?.path();
-        if path.is_file() && path.file_name().is_some_and(|name| unwanted(&name.to_string_lossy())) {
+        if path.is_file() && path.file_name().is_some_and(|name| is_match(&name.to_string_lossy())) {
             fs::remove_file(&path).map_err(io_error("clean up", dir))?;
             removed = true;
         }
@@ -114,7 +114,7 @@ fn try_open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         let db = database(dir)?;
         let rows = db.open_tree("rows")?;
         let meta = db.open_tree("meta")?;
-        let stored = meta.get(CONTIGUOUS_KEY)?.and_then(|value| number_of(&value)).unwrap_or(0);
+        let stored = meta.get(CONTIGUOUS_KEY)?.and_then(|value| row_number(&value)).unwrap_or(0);
         let anchor = meta.get(ANCHOR_KEY)?.and_then(|value| read_anchor(&value)).unwrap_or_default();
         let counters = Counters { anchor: Mutex::new(anchor), ..Counters::default() };
         let index = Arc::new(Index::new(dir.with_extension("index")));
@@ -156,9 +156,9 @@ fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
 /// copies the live rows to a new database.
 fn should_compact(opened: &OpenDatabase) -> Result<bool, HistoryError> {
     let removed = opened.reader.anchor().number;
-    let before = opened.meta.get(COMPACTED_KEY)?.and_then(|value| number_of(&value)).unwrap_or(0);
-    let left = opened.reader.tail()?.number.saturating_sub(removed);
-    Ok(removed.saturating_sub(before) >= left.max(REMOVED_MIN))
+    let before = opened.meta.get(COMPACTED_KEY)?.and_then(|value| row_number(&value)).unwrap_or(0);
+    let live_rows = opened.reader.tail()?.number.saturating_sub(removed);
+    Ok(removed.saturating_sub(before) >= live_rows.max(COMPACTION_MIN_ROWS))
 }
 
 /// Returns the temporary paths of the new and old databases.
@@ -208,7 +208,7 @@ fn rename(from: &Path, to: &Path) -> Result<(), HistoryError> {
 fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
     let (new, _) = swap_paths(dir);
     let size = opened.db.size_on_disk()?;
-    if DiskSpace::of(dir).is_ok_and(|space| space.free < size) {
+    if DiskSpace::for_path(dir).is_ok_and(|space| space.free < size) {
         return Err(io_error("compact", dir)(io::ErrorKind::StorageFull.into()).into());
     }
     catch_sled_panic(|| {
@@ -217,7 +217,7 @@ fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
         // The first live row may be in the middle of a block.
         let first = key(opened.reader.anchor().number.saturating_add(1), u16::MAX);
         let block = opened.reader.rows.range(..=first).next_back().transpose()?;
-        let first = block.and_then(|(key, _)| number_of(&key)).unwrap_or_default();
+        let first = block.and_then(|(key, _)| row_number(&key)).unwrap_or_default();
         copy(opened.reader.rows.range(key(first, 0)..), &rows)?;
         copy(opened.meta.iter(), &meta)?;
         meta.insert(COMPACTED_KEY, &opened.reader.anchor().number.to_be_bytes())?;

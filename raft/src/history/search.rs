@@ -8,7 +8,7 @@ use tessera_core::audit::search::{
 };
 use tessera_core::time::UnixMillis;
 
-use super::index::{Segment, kind_number, segment_of};
+use super::search_index::{Segment, kind_code, segment_of};
 use super::{HistoryError, HistoryReader};
 
 /// Maximum number of rows, up to the end of the requested page, that can be sorted by a text column.
@@ -86,12 +86,13 @@ enum CompiledFilter<'a> {
 
 impl<'a> CompiledFilter<'a> {
     fn new(filter: &'a Filter, segment: &'a Segment) -> Self {
-        let each = |filters: &'a [Filter]| filters.iter().map(|filter| Self::new(filter, segment)).collect();
+        let compile =
+            |filters: &'a [Filter]| filters.iter().map(|filter| Self::new(filter, segment)).collect();
         match filter {
             Filter::Is(condition) => Self::Is(CompiledCondition::new(condition, segment)),
             Filter::Not(filter) => Self::Not(Box::new(Self::new(filter, segment))),
-            Filter::All(filters) => Self::All(each(filters)),
-            Filter::Any(filters) => Self::Any(each(filters)),
+            Filter::All(filters) => Self::All(compile(filters)),
+            Filter::Any(filters) => Self::Any(compile(filters)),
         }
     }
 
@@ -110,7 +111,7 @@ fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Ve
     let mut tests: Vec<CompiledCondition<'_>> =
         query.conditions.iter().map(|condition| CompiledCondition::new(condition, segment)).collect();
     let mut filter = CompiledFilter::new(&query.filter, segment);
-    let kind = kind_number(query.kind);
+    let kind = kind_code(query.kind);
     let (from, until) = (query.time_range.start.0, query.time_range.end.0);
     let rows = (segment.first..).zip(segment.times.iter().zip(&segment.kinds)).enumerate();
     let mut offsets = Vec::new();

@@ -245,7 +245,7 @@ fn trimmed_history_verifies_from_anchor() {
     assert_eq!(reader.first_gap(2000).unwrap(), None);
     assert_eq!(reader.verify(1, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), error: None });
     wait_for("the old rows are deleted", || {
-        reader.rows.iter().keys().all(|key| number_of(&key.unwrap()).unwrap() > 1234)
+        reader.rows.iter().keys().all(|key| row_number(&key.unwrap()).unwrap() > 1234)
     });
     // Simulate log replay: removed rows stay removed, and the rest are skipped as duplicates.
     history.append(all).unwrap();
@@ -301,7 +301,7 @@ fn verification_reports_first_bad_row() {
     assert_eq!(verify_error(&reader), None);
     let block_of = |number: u64| {
         let key = reader.rows.range(..=key(number, u16::MAX)).next_back().unwrap().unwrap().0;
-        (number_of(&key).unwrap(), key)
+        (row_number(&key).unwrap(), key)
     };
     let (first, block) = block_of(1000);
     let good = reader.rows.get(&block).unwrap().unwrap();

@@ -11,7 +11,7 @@ use super::{
     ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, ChainHash, ChainedRow, FLUSH_INTERVAL, HistoryError, HistoryHead,
     HistoryReader, LINGER, Request, catch_sled_panic, chain,
 };
-use crate::lock::locked;
+use crate::mutex::locked;
 
 /// Keys deleted per batch. Kept small so that appends are not delayed.
 const DELETE_BATCH_KEYS: usize = 256;
@@ -62,16 +62,16 @@ impl Writer {
 
     /// Handles a request. Returns false after `Close`.
     fn handle(&mut self, request: Request) -> bool {
-        let (result, answer) = match request {
+        let (result, reply) = match request {
             Request::Append(rows) => return self.append(rows).is_none_or(|next| self.handle(next)),
-            Request::Insert(rows, answer) => (self.store(rows, true), answer),
-            Request::Trim(anchor, answer) => (self.trim(anchor), answer),
-            Request::Drain(answer) => (Ok(()), answer),
-            Request::Flush(answer) => (self.flush(), answer),
+            Request::Insert(rows, reply) => (self.store(rows, true), reply),
+            Request::Trim(anchor, reply) => (self.trim(anchor), reply),
+            Request::Drain(reply) => (Ok(()), reply),
+            Request::Flush(reply) => (self.flush(), reply),
             Request::Close => return false,
         };
         // The caller may have gone away.
-        let _ = answer.send(result);
+        let _ = reply.send(result);
         true
     }
 
@@ -135,11 +135,11 @@ impl Writer {
         }
         // Fast path: the new rows extend a contiguous tail, so no scan for gaps is needed.
         let count = u64::try_from(hashes.len()).unwrap_or(u64::MAX);
-        let unbroken = complete == before.number
+        let has_no_gap = complete == before.number
             && Some(first_new) == before.number.checked_add(1)
             && before.number.saturating_add(count) == self.tail.number;
         let complete =
-            if unbroken { self.tail.number } else { self.reader.last_contiguous_after(complete)? };
+            if has_no_gap { self.tail.number } else { self.reader.last_contiguous_after(complete)? };
         self.reader.counters.contiguous.store(complete, Ordering::Release);
         Ok(())
     }

@@ -9,11 +9,11 @@ use tonic::Streaming;
 use crate::batch::ParsedCommand;
 use crate::batcher::{NOT_LEADER, Responder};
 use crate::blocking::run_blocking_if_large;
+use crate::client_sessions::MAX_COMMAND_BYTES;
 use crate::context::NodeContext;
 use crate::proto;
 use crate::proto::forward_reply::Reply;
 use crate::proto::forward_request::Request;
-use crate::sessions::MAX_COMMAND_BYTES;
 use crate::transport::forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES};
 
 /// Maximum number of responses buffered per peer.

@@ -153,8 +153,8 @@ fn received_snapshot_is_verified_before_rename() {
     assert_eq!((received.id(), &received.header), (file.id(), &file.header));
     assert_eq!(read(&received).unwrap(), contents());
 
-    let elsewhere = SnapshotDir::open(&receiver.path().join("other"), ClusterId(5)).unwrap();
-    let mut foreign = elsewhere.receive().unwrap();
+    let other_dir = SnapshotDir::open(&receiver.path().join("other"), ClusterId(5)).unwrap();
+    let mut foreign = other_dir.receive().unwrap();
     foreign.push(&bytes).unwrap();
     assert!(matches!(foreign.finish(), Err(SnapshotError::WrongCluster { .. })));
 }

@@ -21,24 +21,24 @@ const ITEMS_PER_STEP: u32 = 512;
 struct DigestBuilder<'a> {
     hasher: Sha256,
     buffer: Vec<u8>,
-    since_step: u32,
+    items_since_step: u32,
     step: &'a mut dyn FnMut() -> ControlFlow<()>,
 }
 
 impl DigestBuilder<'_> {
-    fn add(&mut self, encoded: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>) -> ControlFlow<()> {
+    fn add(&mut self, encode: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>) -> ControlFlow<()> {
         self.buffer.clear();
         // Everything in the state comes from a decoded command or snapshot, so it can be encoded.
-        if encoded(&mut self.buffer).is_err() {
+        if encode(&mut self.buffer).is_err() {
             self.buffer.clear();
         }
         self.hasher.update(u64::try_from(self.buffer.len()).unwrap_or(u64::MAX).to_be_bytes());
         self.hasher.update(&self.buffer);
-        self.since_step += 1;
-        if self.since_step < ITEMS_PER_STEP {
+        self.items_since_step += 1;
+        if self.items_since_step < ITEMS_PER_STEP {
             return ControlFlow::Continue(());
         }
-        self.since_step = 0;
+        self.items_since_step = 0;
         (self.step)()
     }
 }
@@ -52,7 +52,8 @@ impl State {
 
     /// Like [`Self::digest`], but periodically calls `step`, which may pause or cancel. Returns `None` if cancelled.
     pub(crate) fn digest_in_steps(&self, step: &mut dyn FnMut() -> ControlFlow<()>) -> Option<StateDigest> {
-        let mut parts = DigestBuilder { hasher: Sha256::new(), buffer: Vec::new(), since_step: 0, step };
+        let mut parts =
+            DigestBuilder { hasher: Sha256::new(), buffer: Vec::new(), items_since_step: 0, step };
         self.add_parts(&mut parts).is_continue().then(|| parts.hasher.finalize().into())
     }
 

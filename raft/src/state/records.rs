@@ -4,7 +4,7 @@
 //! they take a tenth of that, and snapshots, backups and digests can use the bytes directly. The cost is a decode on
 //! every read.
 
-mod loader;
+mod bulk_loader;
 
 use std::cell::Cell;
 use std::fmt;
@@ -13,15 +13,15 @@ use std::ops::{ControlFlow, Deref};
 
 use imbl::OrdSet;
 use serde::Deserialize;
-use tessera_core::record::order::{token_serial, usage_serial};
+use tessera_core::record::key_order::{token_serial, usage_serial};
 use tessera_core::record::{IndexKey, Key, RawStr, Record, TokenRecord, UsageRecord, UsageV1};
-use tessera_core::state::{ScanStep, Slot, TokenStep};
+use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::Revision;
 
-pub(crate) use self::loader::RecordLoader;
+pub(crate) use self::bulk_loader::RecordLoader;
 use crate::btree::PagedMap;
-use crate::codec::reader::Reader;
+use crate::codec::zero_copy::Reader;
 use crate::codec::{self, CodecError};
 
 /// Records, indexes and expiries.
@@ -86,7 +86,7 @@ fn slot(bytes: &[u8]) -> Slot {
     Slot { revision, created, record }
 }
 
-fn encoded(revision: Revision, created: u64, record: &Record) -> Vec<u8> {
+fn encode_slot(revision: Revision, created: u64, record: &Record) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(256);
     expect_intact(codec::write_plain(&(revision, created, record), &mut bytes));
     bytes
@@ -135,7 +135,7 @@ fn encode_index_key(index: &IndexKey) -> KeyBuf {
 }
 
 /// Builds the key of an index entry from an encoded record key.
-fn member(index: &IndexKey, key_bytes: &[u8]) -> KeyBuf {
+fn member_key(index: &IndexKey, key_bytes: &[u8]) -> KeyBuf {
     let mut member = encode_index_key(index);
     member.0.extend_from_slice(key_bytes);
     member
@@ -167,7 +167,7 @@ impl Records {
         for index in &old_indexes {
             if !new_indexes.contains(index) {
                 self.touch(index, revision, 0, 1);
-                self.members.remove(&member(index, &key_bytes));
+                self.members.remove(&member_key(index, &key_bytes));
             } else if index.tracks_content() {
                 self.touch(index, revision, 0, 0);
             }
@@ -175,7 +175,7 @@ impl Records {
         for index in &new_indexes {
             if !old_indexes.contains(index) {
                 self.touch(index, revision, 1, 0);
-                self.members.insert(&member(index, &key_bytes), &[]);
+                self.members.insert(&member_key(index, &key_bytes), &[]);
             }
         }
         let expiry = |slot: Option<&Slot>| slot.and_then(|slot| slot.record.expires_at());
@@ -186,7 +186,7 @@ impl Records {
         }
         match new {
             Some(Slot { revision, created, record }) => {
-                self.slots.insert(&key_bytes, &encoded(*revision, *created, record));
+                self.slots.insert(&key_bytes, &encode_slot(*revision, *created, record));
             }
             None => self.slots.remove(&key_bytes),
         }
@@ -202,7 +202,7 @@ impl Records {
         let key_bytes = encode_key(key);
         let Some(old) = self.slots.get_mut(&key_bytes) else { return false };
         let Ok((Revision(_), created, RecordTag::Usage)) = Reader::new(old).next() else { return false };
-        let new = encoded(revision, created, record);
+        let new = encode_slot(revision, created, record);
         if new.len() == old.len() {
             old.copy_from_slice(&new);
         } else {
@@ -286,14 +286,14 @@ impl Records {
         self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, key)| key)
     }
 
-    pub(super) fn scan(&self, from: &Key, step: ScanStep<'_>) {
+    pub(super) fn scan(&self, from: &Key, step: ScanVisitor<'_>) {
         let _ = self
             .slots
             .iter_from(&encode_key(from))
             .try_for_each(|(key_bytes, bytes)| step(&key(key_bytes), &slot(bytes)));
     }
 
-    pub(super) fn tokens<'s>(&'s self, from: &str, step: TokenStep<'_, 's>) {
+    pub(super) fn tokens<'s>(&'s self, from: &str, step: TokenScanVisitor<'_, 's>) {
         let mut usages = None;
         let _ =
             self.slots.iter_from(&encode_key(&Key::Token(from.into()))).try_for_each(|(key_bytes, bytes)| {

@@ -12,7 +12,7 @@ use tessera_core::record::{
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::user::Owner;
 
-use super::session::OUTCOMES_MAX;
+use super::outcome_cache::OUTCOMES_MAX;
 use super::*;
 
 fn token(owner: Option<u8>, realm: u8) -> Record {
@@ -80,7 +80,7 @@ pub(crate) struct Decision {
     session: u64,
     sequence: u64,
     /// Age of the state that was read, in commands.
-    stale: usize,
+    staleness: usize,
     reads: Vec<Key>,
     indexes: Vec<IndexKey>,
     writes: Vec<(Key, Option<Record>)>,
@@ -106,7 +106,14 @@ pub(crate) fn any_decision() -> impl Strategy<Value = Decision> {
     )
         .prop_map(|(session, sequence, stale, reads, indexes, writes)| {
             let writes: BTreeMap<_, _> = writes.into_iter().collect();
-            Decision { session, sequence, stale, reads, indexes, writes: writes.into_iter().collect() }
+            Decision {
+                session,
+                sequence,
+                staleness: stale,
+                reads,
+                indexes,
+                writes: writes.into_iter().collect(),
+            }
         })
 }
 
@@ -119,13 +126,13 @@ fn state_with_sessions() -> State {
     state
 }
 
-fn propose(decision: &Decision, seen: &State, at: u64) -> Command {
+fn propose(decision: &Decision, state: &State, at: u64) -> Command {
     let mut expects: Vec<Expectation> = decision
         .reads
         .iter()
         .map(|key| Dependency::Record(key.clone()))
         .chain(decision.indexes.iter().cloned().map(Dependency::Index))
-        .map(|dependency| Expectation { revision: seen.revision_of(&dependency), dependency })
+        .map(|dependency| Expectation { revision: state.revision_of(&dependency), dependency })
         .collect();
     expects.dedup();
     let row = AuditRowV1 { at: UnixMillis(at), action: "test".into(), ..AuditRowV1::default() };
@@ -147,7 +154,7 @@ pub(crate) fn run(decisions: &[Decision]) -> (Vec<State>, Vec<(Command, CommandR
     let mut log = Vec::new();
     let mut rows = Vec::new();
     for (at, decision) in decisions.iter().enumerate() {
-        let seen = &versions[versions.len() - 1 - decision.stale.min(versions.len() - 1)];
+        let seen = &versions[versions.len() - 1 - decision.staleness.min(versions.len() - 1)];
         let at = u64::try_from(at).unwrap();
         let command = propose(decision, seen, at);
         let mut next = versions[versions.len() - 1].clone();
@@ -158,14 +165,14 @@ pub(crate) fn run(decisions: &[Decision]) -> (Vec<State>, Vec<(Command, CommandR
     (versions, log, rows)
 }
 
-fn decoded(state: &State) -> Vec<(Key, Slot)> {
+fn all_records(state: &State) -> Vec<(Key, Slot)> {
     state.records().map(|record| record.decode()).collect()
 }
 
 /// Computes the expected index contents from the records.
 fn expected_indexes(state: &State) -> BTreeMap<IndexKey, BTreeSet<Key>> {
     let mut all: BTreeMap<IndexKey, BTreeSet<Key>> = BTreeMap::new();
-    for (key, slot) in decoded(state) {
+    for (key, slot) in all_records(state) {
         for index in slot.record.indexes(&key) {
             all.entry(index).or_default().insert(key.clone());
         }
@@ -214,11 +221,11 @@ proptest! {
                 CommandReply::Txn(Outcome::Conflict(dependency, current)) => {
                     prop_assert!(is_stale);
                     prop_assert_eq!(before.revision_of(dependency), *current);
-                    prop_assert_eq!(decoded(before), decoded(after));
+                    prop_assert_eq!(all_records(before), all_records(after));
                     prop_assert_eq!(before.history(), after.history());
                 }
                 CommandReply::Txn(Outcome::Duplicate(_)) => {
-                    prop_assert_eq!(decoded(before), decoded(after));
+                    prop_assert_eq!(all_records(before), all_records(after));
                     prop_assert_eq!(before.history(), after.history());
                 }
                 CommandReply::Txn(Outcome::UnknownSession)
@@ -236,29 +243,29 @@ proptest! {
         let (versions, _, _) = run(&decisions);
         for pair in versions.windows(2) {
             let (before, after) = (&pair[0], &pair[1]);
-            let (old, is) = (expected_indexes(before), expected_indexes(after));
-            for index in old.keys().chain(is.keys()) {
+            let (old, new) = (expected_indexes(before), expected_indexes(after));
+            for index in old.keys().chain(new.keys()) {
                 let (revision, members) = after.index(index);
-                let expected: Vec<Key> = is.get(index).into_iter().flatten().cloned().collect();
+                let expected: Vec<Key> = new.get(index).into_iter().flatten().cloned().collect();
                 prop_assert_eq!(&members, &expected);
                 prop_assert_eq!(after.index_len(index), expected.len());
-                if old.get(index) != is.get(index) {
+                if old.get(index) != new.get(index) {
                     prop_assert_ne!(revision, before.index_revision(index), "stale revision for {:?}", index);
                 } else if !index.tracks_content() {
                     prop_assert_eq!(revision, before.index_revision(index));
                 }
             }
             let configured = |state: &State| -> Vec<_> {
-                let members = is.get(&IndexKey::Configuration).into_iter().flatten();
+                let members = new.get(&IndexKey::Configuration).into_iter().flatten();
                 members.map(|key| state.record(key)).collect()
             };
             if configured(before) != configured(after) {
                 let index = IndexKey::Configuration;
                 prop_assert_ne!(after.index_revision(&index), before.index_revision(&index));
             }
-            let expired = after.expired(UnixMillis(25), 100);
+            let expired = after.expired_keys(UnixMillis(25), 100);
             let expires = |slot: &Slot| slot.record.expires_at().is_some_and(|at| at.0 <= 25);
-            let due = decoded(after).iter().filter(|(_, slot)| expires(slot)).count();
+            let due = all_records(after).iter().filter(|(_, slot)| expires(slot)).count();
             prop_assert_eq!(expired.len(), due);
         }
     }
@@ -311,8 +318,8 @@ fn acknowledged_outcomes_are_forgotten_and_never_applied_again() {
 #[test]
 fn session_cache_is_bounded() {
     let mut state = state_with_sessions();
-    let many = u64::try_from(OUTCOMES_MAX).unwrap() + 50;
-    for sequence in 1..=many {
+    let count = u64::try_from(OUTCOMES_MAX).unwrap() + 50;
+    for sequence in 1..=count {
         outcome(&mut state, write(1, sequence, 0, 1));
     }
     let (_, session) = state.sessions().next().unwrap();
@@ -347,8 +354,8 @@ fn only_set_time_back_rewinds_time() {
 #[test]
 fn open_session_is_idempotent() {
     let mut state = state_with_sessions();
-    let again = Command::OpenSession { node: 1, incarnation: [1; 16] };
-    assert_eq!(state.apply(UnixMillis(0), again, &mut Vec::new()), CommandReply::Session(1));
+    let retry = Command::OpenSession { node: 1, incarnation: [1; 16] };
+    assert_eq!(state.apply(UnixMillis(0), retry, &mut Vec::new()), CommandReply::Session(1));
     let other = Command::OpenSession { node: 1, incarnation: [9; 16] };
     assert_eq!(state.apply(UnixMillis(0), other, &mut Vec::new()), CommandReply::Session(3));
 }

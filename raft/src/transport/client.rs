@@ -13,20 +13,20 @@ use tonic::{Code, Status};
 
 use super::pipeline::{Pipeline, Pipelines, Requests, SentRequest};
 use super::{
-    CONNECT_TIMEOUT, CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, convert, member_name,
-    node_name, required,
+    CONNECT_TIMEOUT, CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, member_name, node_name,
+    protobuf, required,
 };
 use crate::batcher::Backlog;
-use crate::clock::{Clock, monotonic_ms};
+use crate::cluster_time::{Clock, monotonic_ms};
 use crate::config::StoreConfig;
-use crate::health::Health;
-use crate::identity::NodeIdentity;
-use crate::level::VERSION;
-use crate::lock::locked;
+use crate::format_level::VERSION;
+use crate::identity_file::NodeIdentity;
+use crate::mutex::locked;
 use crate::proto;
 use crate::proto::raft_client::RaftClient;
 use crate::proto::store_client::StoreClient;
 use crate::raft_metrics::wait_until;
+use crate::readiness::Health;
 use crate::state_machine::PublishedState;
 use crate::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig, Vote};
 
@@ -105,7 +105,7 @@ impl Peers {
     /// Replicates an entry in parallel with the leader's local write.
     pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
         if !*self.paused.borrow() {
-            let request = convert::append_to_proto(request);
+            let request = protobuf::append_to_proto(request);
             self.pipelines.send_ahead(&request, |member, request| self.with_metadata(member, request));
         }
     }
@@ -130,8 +130,8 @@ impl Peers {
         self.clock.record_wall_clock(target, sent.monotonic_ms, monotonic_ms(), reply.wall_clock);
         if reply.result() != proto::append_reply::Result::HigherVote {
             let sync = Duration::from_micros(reply.sync_us.into());
-            let on_disk = if sent.has_entries { sync } else { Duration::ZERO };
-            self.health.record_response(target, sent.at.elapsed().saturating_sub(on_disk), sync);
+            let disk_time = if sent.has_entries { sync } else { Duration::ZERO };
+            self.health.record_response(target, sent.at.elapsed().saturating_sub(disk_time), sync);
         }
     }
 
@@ -191,10 +191,10 @@ impl Peers {
         if status.code() != Code::FailedPrecondition {
             return;
         }
-        let mut refusals = locked(&self.last_rejections);
-        if refusals.get(&target).is_none_or(|known| known != status.message()) {
+        let mut rejections = locked(&self.last_rejections);
+        if rejections.get(&target).is_none_or(|known| known != status.message()) {
             tracing::error!(node = target, reason = status.message(), "a peer rejected this node");
-            refusals.insert(target, status.message().to_owned());
+            rejections.insert(target, status.message().to_owned());
         }
     }
 

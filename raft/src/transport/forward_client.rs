@@ -18,10 +18,10 @@ use tonic::{Status, Streaming};
 
 use super::client::Peers;
 use crate::batcher::{BatchOutcome, NOT_LEADER};
-use crate::lock::locked;
+use crate::coalescing_queue::{PushError, Writer, queue};
+use crate::mutex::locked;
 use crate::proto::forward_reply::Reply;
 use crate::proto::forward_request::Request;
-use crate::queue::{PushError, Writer, queue};
 use crate::type_config::{Member, NodeId};
 use crate::{codec, proto};
 
@@ -47,13 +47,13 @@ struct LeaderLink {
     requests: Writer<proto::ForwardRequest>,
     /// `None` once the stream is closed.
     pending: Mutex<Option<Pending>>,
-    next: AtomicU64,
+    next_id: AtomicU64,
 }
 
 impl LeaderLink {
     async fn request(&self, request: Request) -> Reply {
-        let id = self.next.fetch_add(1, Ordering::Relaxed);
-        let (sender, answer) = oneshot::channel();
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        let (sender, receiver) = oneshot::channel();
         {
             let mut pending = locked(&self.pending);
             let Some(pending) = pending.as_mut() else { return NOT_LEADER };
@@ -65,12 +65,12 @@ impl LeaderLink {
         }
         match self.requests.push(proto::ForwardRequest { id, request: Some(request) }) {
             Ok(wake_guard) => wake_guard.wake_after_yield().await,
-            Err(refused) => {
+            Err(error) => {
                 self.take(id);
-                return if matches!(refused, PushError::Full(_)) { Reply::Busy(true) } else { NOT_LEADER };
+                return if matches!(error, PushError::Full(_)) { Reply::Busy(true) } else { NOT_LEADER };
             }
         }
-        answer.await.unwrap_or(Reply::Unknown(true))
+        receiver.await.unwrap_or(Reply::Unknown(true))
     }
 
     fn take(&self, id: u64) -> Option<oneshot::Sender<Reply>> {
@@ -86,7 +86,7 @@ impl LeaderLink {
         locked(&self.pending).is_none()
     }
 
-    async fn read(self: Arc<Self>, mut replies: Streaming<proto::ForwardReplies>) {
+    async fn read_replies(self: Arc<Self>, mut replies: Streaming<proto::ForwardReplies>) {
         while let Ok(Some(message)) = replies.message().await {
             for reply in message.replies {
                 if let Some(sender) = self.take(reply.id) {
@@ -222,8 +222,8 @@ async fn open(peers: &Peers, leader: NodeId, address: &str) -> Result<Arc<Leader
     // No request can be queued until the leader accepts the stream, so a failure here means that nothing was proposed.
     let replies = peers.store(leader, address)?.forward(outgoing).await?.into_inner();
     let pending = Mutex::new(Some(Pending::new()));
-    let link = Arc::new(LeaderLink { leader, requests, pending, next: AtomicU64::new(1) });
-    tokio::spawn(link.clone().read(replies));
+    let link = Arc::new(LeaderLink { leader, requests, pending, next_id: AtomicU64::new(1) });
+    tokio::spawn(link.clone().read_replies(replies));
     Ok(link)
 }
 
@@ -234,7 +234,7 @@ mod tests {
     #[tokio::test]
     async fn cancelled_requests_do_not_accumulate() {
         let ((requests, _queued), pending) = (queue(9), Mutex::new(Some(Pending::new())));
-        let link = LeaderLink { leader: 1, requests, pending, next: AtomicU64::new(1) };
+        let link = LeaderLink { leader: 1, requests, pending, next_id: AtomicU64::new(1) };
         for _ in 0..3 {
             assert!(timeout(Duration::ZERO, link.request(Request::Clock(true))).await.is_err());
         }

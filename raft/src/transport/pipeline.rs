@@ -27,11 +27,11 @@ use tokio::time::Instant;
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::Status;
 
-use crate::clock::monotonic_ms;
-use crate::latency::IN_FLIGHT_MAX;
-use crate::lock::locked;
+use crate::cluster_time::monotonic_ms;
 use crate::log_store::READ_BUDGET;
+use crate::mutex::locked;
 use crate::proto::{self, append_reply};
+use crate::round_trip::IN_FLIGHT_MAX;
 
 /// Commit index updates sent this soon after a regular request do not ask for a response.
 const COMMIT_NOTICE_WINDOW: Duration = Duration::from_millis(10);

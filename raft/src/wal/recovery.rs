@@ -253,7 +253,7 @@ fn check_mark(mark: &HighWaterMark, last_sequence: u64, contents: &LogContents) 
     Ok(())
 }
 
-struct SegmentRead {
+struct SegmentSummary {
     next_sequence: u64,
     /// End of the last good record.
     used: u64,
@@ -267,7 +267,7 @@ fn read_segment(
     first_sequence: u64,
     is_newest: bool,
     replay: &mut Replay,
-) -> Result<SegmentRead, (u64, Corruption)> {
+) -> Result<SegmentSummary, (u64, Corruption)> {
     let mut at = SEGMENT_HEADER_LEN;
     let mut sequence = first_sequence;
     let mut last_index = None;
@@ -305,7 +305,7 @@ fn read_segment(
             }
         }
     }
-    Ok(SegmentRead { next_sequence: sequence, used: byte_offset(at), last_index, torn_bytes })
+    Ok(SegmentSummary { next_sequence: sequence, used: byte_offset(at), last_index, torn_bytes })
 }
 
 /// Scans byte by byte past an invalid record for a valid record from a later write.

@@ -23,7 +23,7 @@ fn entry(kind: EntryKind, body: &'static [u8]) -> Record {
 /// Uses sequence 7, second in its write. The expected bytes come from Python's `struct` and `zlib.crc32`.
 #[test]
 fn records_match_golden_bytes() {
-    let frozen = [
+    let golden = [
         (
             entry(EntryKind::Blank, b""),
             "0000000030a9e56d07000000000000000100000005000000000000000300000000000000020000000000000001",
@@ -57,7 +57,7 @@ fn records_match_golden_bytes() {
             "00000000050c868407000000000000000100000005000000000000000300000000000000020000000000000007",
         ),
     ];
-    for (record, expected) in frozen {
+    for (record, expected) in golden {
         let mut bytes = Vec::new();
         record.encode_into(7, 1, &mut bytes).unwrap();
         assert_eq!(hex(&bytes), expected, "{record:?}");
@@ -290,16 +290,16 @@ fn three_writes(dir: &Path) -> (PathBuf, Vec<u8>, usize) {
     append(&wal, vec![normal(1, 0, 300)]);
     append(&wal, vec![normal(1, 1, 300)]);
     let path = dir.join("wal").join("00000000000000000001.wal");
-    let before = used(&fs::read(&path).unwrap());
+    let before = used_len(&fs::read(&path).unwrap());
     append(&wal, vec![normal(1, 2, 300), normal(1, 3, 300), normal(1, 4, 300)]);
     drop(wal);
     let mut bytes = fs::read(&path).unwrap();
-    bytes.truncate(used(&bytes));
+    bytes.truncate(used_len(&bytes));
     (path, bytes, before)
 }
 
 /// Returns the end of the last record. Entry bodies in these tests never end in zeros.
-fn used(bytes: &[u8]) -> usize {
+fn used_len(bytes: &[u8]) -> usize {
     bytes.iter().rposition(|byte| *byte != 0).unwrap() + 1
 }
 
@@ -326,10 +326,10 @@ proptest! {
     /// A truncated final write, with or without trailing zeros, recovers a prefix of its entries if it was
     /// unacknowledged, and is rejected otherwise.
     #[test]
-    fn any_prefix_of_the_last_write_is_a_torn_tail(place in any::<prop::sample::Index>(), zeros in any::<bool>()) {
+    fn any_prefix_of_the_last_write_is_a_torn_tail(cut_at in any::<prop::sample::Index>(), zeros in any::<bool>()) {
         let dir = tempfile::tempdir().unwrap();
         let (path, bytes, before) = three_writes(dir.path());
-        let cut = before + place.index(bytes.len() - before);
+        let cut = before + cut_at.index(bytes.len() - before);
         let mut torn = bytes[..cut].to_vec();
         if zeros {
             torn.resize(bytes.len() + 5000, 0);
@@ -347,8 +347,8 @@ proptest! {
         let next = found.len() as u64;
         append(&wal, vec![normal(2, next, 50)]);
         drop(wal);
-        let again = reopen(dir.path()).unwrap();
-        prop_assert_eq!(again.last().map(|last| (last.term, last.index)), Some((2, next)));
+        let reopened = reopen(dir.path()).unwrap();
+        prop_assert_eq!(reopened.last().map(|last| (last.term, last.index)), Some((2, next)));
     }
 }
 
@@ -364,8 +364,8 @@ fn pages_of_the_last_write_may_arrive_in_any_order() {
     let contents = reopen(dir.path()).unwrap();
     assert_eq!(indexes(&contents), [0, 1]);
     assert!(contents.torn_bytes > 0);
-    let (_, again) = Wal::open(config(dir.path())).unwrap();
-    assert_eq!((indexes(&again), again.torn_bytes), (vec![0, 1], 0), "the torn bytes are gone");
+    let (_, reopened) = Wal::open(config(dir.path())).unwrap();
+    assert_eq!((indexes(&reopened), reopened.torn_bytes), (vec![0, 1], 0), "the torn bytes are gone");
 }
 
 #[test]

@@ -18,7 +18,7 @@ use super::record::{EntryRecord, LogPosition, Record, RecordTooLong, VoteRecord}
 use super::segment::{ActiveSegment, PendingSegment, SealedSegment, SegmentHeader};
 use super::{Completion, Shared, WalConfig, WalFailure};
 use crate::disk::is_fd_exhaustion;
-use crate::fault;
+use crate::fault_injection;
 
 /// A pass stops taking requests once it has buffered this many bytes.
 const MAX_PASS_BYTES: usize = 4 * 1024 * 1024;
@@ -103,7 +103,7 @@ impl Writer {
         let mut close = false;
         let mut staged = if matches!(first, Request::Close) { Ok(()) } else { self.roll_if_full() };
         let mut next = Some(first);
-        let early = fault::reports_before_flush().map(|delay| Instant::now() + delay);
+        let early = fault_injection::early_ack_duration().map(|delay| Instant::now() + delay);
         while let Some(request) = next.take() {
             let (outcome, done) = match request {
                 Request::Close => {
@@ -172,8 +172,8 @@ impl Writer {
     /// close.
     fn flush(&mut self, close: bool) -> io::Result<()> {
         let committed = self.shared.committed();
-        let moved = committed.is_some() && committed != self.position.committed;
-        if moved && (close || !self.buffer.is_empty()) {
+        let has_advanced = committed.is_some() && committed != self.position.committed;
+        if has_advanced && (close || !self.buffer.is_empty()) {
             self.position.committed = committed;
             if let Some(position) = committed {
                 self.stage(&Record::Committed(position)).map_err(io::Error::other)?;
@@ -183,7 +183,7 @@ impl Writer {
             return Ok(());
         }
         let active = self.active.as_mut().ok_or_else(|| io::Error::other("no segment is open"))?;
-        fault::before_write()?;
+        fault_injection::before_write()?;
         active.append(&self.buffer)?;
         let started = Instant::now();
         if let Some(hook) = &self.config.before_sync {
@@ -212,10 +212,10 @@ impl Writer {
             return Ok(());
         };
         let number = full.number + 1;
-        let draft = match PendingSegment::open(&self.config.segment_dir(), number) {
+        let pending = match PendingSegment::open(&self.config.segment_dir(), number) {
             // Keep appending to the full segment until a file descriptor is available.
             Err(error) if is_fd_exhaustion(&error) => return Ok(()),
-            draft => draft?,
+            pending => pending?,
         };
         self.sealed.extend(self.active.take().map(ActiveSegment::seal).transpose()?);
         let header = SegmentHeader {
@@ -224,7 +224,7 @@ impl Writer {
             number,
             first_sequence: self.position.next_sequence,
         };
-        self.active = Some(draft.complete(&header)?);
+        self.active = Some(pending.complete(&header)?);
         let WriterState { vote, purged, committed, .. } = self.position;
         let carried_over =
             [vote.map(Record::Vote), purged.map(Record::Purge), committed.map(Record::Committed)];

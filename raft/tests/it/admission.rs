@@ -41,8 +41,8 @@ async fn wiped_node_is_excluded_until_admitted() {
         !watched.is_initialized() && watched.status().term == 0
     })
     .await;
-    let seen = leader.cluster_status().await;
-    assert!(seen.iter().any(|node| node.id == victim && !node.reachable), "{seen:?}");
+    let statuses = leader.cluster_status().await;
+    assert!(statuses.iter().any(|node| node.id == victim && !node.reachable), "{statuses:?}");
 
     let address = leader.listen_addr().to_string();
     let handler = respond_to_join(&leader, JoinDecision::Refused("no".to_owned()));
@@ -76,9 +76,9 @@ async fn admitted_node_catches_up_and_stays_admitted() {
     let incarnation = joining.incarnation();
     joining.kill().await;
     drop(joining);
-    let again = nodes.start(2).await;
-    assert!(again.is_admitted() && !again.is_founder());
-    assert_eq!(again.incarnation(), incarnation);
+    let restarted = nodes.start(2).await;
+    assert!(restarted.is_admitted() && !restarted.is_founder());
+    assert_eq!(restarted.incarnation(), incarnation);
 }
 
 #[tokio::test]
@@ -127,12 +127,12 @@ async fn incomplete_data_directory_is_rejected() {
     nodes.kill(1).await;
     let dir = nodes.data_dir(1);
     std::fs::rename(dir.join("identity"), dir.join("identity.away")).unwrap();
-    let refused = open(nodes.config(1)).await.unwrap_err();
-    assert!(matches!(refused, OpenError::Identity(_)), "{refused}");
-    assert!(refused.to_string().contains("tessera cluster replace 1"), "{refused}");
+    let error = open(nodes.config(1)).await.unwrap_err();
+    assert!(matches!(error, OpenError::Identity(_)), "{error}");
+    assert!(error.to_string().contains("tessera cluster replace 1"), "{error}");
     std::fs::rename(dir.join("identity.away"), dir.join("identity")).unwrap();
     std::fs::remove_dir_all(dir.join("wal")).unwrap();
     std::fs::remove_file(dir.join("wal.mark")).unwrap();
-    let refused = open(nodes.config(1)).await.unwrap_err();
-    assert!(matches!(refused, OpenError::Identity(_)), "{refused}");
+    let error = open(nodes.config(1)).await.unwrap_err();
+    assert!(matches!(error, OpenError::Identity(_)), "{error}");
 }

@@ -46,8 +46,8 @@ async fn assert_catches_up(transactions: u64, concurrency: u64) {
             }
         });
     }
-    while let Some(ended) = writers.join_next().await {
-        ended.unwrap();
+    while let Some(result) = writers.join_next().await {
+        result.unwrap();
     }
     wait_until("the entries that the node needs are purged", || {
         let status = leader.status();

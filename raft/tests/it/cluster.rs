@@ -87,8 +87,8 @@ async fn state_survives_full_cluster_restart() {
     for node in 1..=3 {
         let store = nodes.start(node).await;
         assert!(store.is_initialized());
-        let again = store.bootstrap(nodes.members()).await;
-        assert!(matches!(again, Err(ClusterError::AlreadyInitialized)));
+        let result = store.bootstrap(nodes.members()).await;
+        assert!(matches!(result, Err(ClusterError::AlreadyInitialized)));
     }
     let state = nodes.get(2).barrier().await.unwrap();
     assert_eq!(counter(&*state, "t"), 20);
@@ -113,12 +113,12 @@ async fn bootstrap_rejects_invalid_membership() {
     let mut nodes = TestCluster::new(|_| {});
     nodes.start(1).await;
     nodes.start(2).await;
-    let mut without = nodes.members();
-    without.remove(&1);
-    assert!(matches!(nodes.get(1).bootstrap(without).await, Err(ClusterError::NotAMember(1))));
-    let mut same = nodes.members();
-    same.insert(2, nodes.member(1));
-    assert!(matches!(nodes.get(1).bootstrap(same).await, Err(ClusterError::SameAddress(1, 2))));
+    let mut peers_only = nodes.members();
+    peers_only.remove(&1);
+    assert!(matches!(nodes.get(1).bootstrap(peers_only).await, Err(ClusterError::NotAMember(1))));
+    let mut duplicates = nodes.members();
+    duplicates.insert(2, nodes.member(1));
+    assert!(matches!(nodes.get(1).bootstrap(duplicates).await, Err(ClusterError::SameAddress(1, 2))));
     assert!(!nodes.get(1).is_initialized());
 }
 
@@ -202,8 +202,8 @@ async fn node_is_added_promoted_and_removed() {
     wait_until("node 4 is a voter", || joined.status().voters == [1, 2, 3, 4] && !joined.status().joint)
         .await;
     assert!(matches!(leader.remove(leader_id).await, Err(ClusterError::IsLeader(id)) if id == leader_id));
-    let refused = joined.remove(1).await;
-    assert!(matches!(refused, Err(ClusterError::NotLeader { leader: Some(id) }) if id == leader_id));
+    let rejection = joined.remove(1).await;
+    assert!(matches!(rejection, Err(ClusterError::NotLeader { leader: Some(id) }) if id == leader_id));
     leader.remove(4).await.unwrap();
     wait_until("the node is removed", || leader.status().members.into_keys().eq([1, 2, 3])).await;
     nodes.kill(4).await;

@@ -23,16 +23,16 @@ struct Roles {
 
 /// Kills a follower, commits more entries, and transfers leadership while replication to that follower is backing off.
 async fn transfer_with_lagging_follower(nodes: &mut TestCluster) -> Roles {
-    let (old_leader, away) = (nodes.leader().await, nodes.any_follower().await);
+    let (old_leader, follower) = (nodes.leader().await, nodes.any_follower().await);
     assert_committed(nodes.get(old_leader).commit(set("t", 1)).await);
     nodes.converged_state().await;
-    nodes.kill(away).await;
+    nodes.kill(follower).await;
     let pause = tokio::time::sleep(UNTIL_MAX_BACKOFF);
     commit_each(&nodes.get(old_leader), "t", 2..=10).await;
     pause.await;
     let successor = nodes.any_follower().await;
     nodes.transfer_leadership(successor).await;
-    Roles { old_leader, successor, offline: away }
+    Roles { old_leader, successor, offline: follower }
 }
 
 #[tokio::test]

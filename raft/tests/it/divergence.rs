@@ -57,7 +57,7 @@ fn log() -> &'static CapturedLog {
     })
 }
 
-fn logged(text: &str) -> bool {
+fn log_contains(text: &str) -> bool {
     String::from_utf8_lossy(&log().0.lock().unwrap()).contains(text)
 }
 
@@ -175,10 +175,10 @@ async fn altered_node_is_detected_and_reported() {
         nodes.get(victim).status().diverged_from.len() == 2
     })
     .await;
-    let seen = wait_all_reachable(&nodes.get(leader)).await;
-    let victim_status = seen.iter().find(|node| node.id == victim).unwrap();
+    let statuses = wait_all_reachable(&nodes.get(leader)).await;
+    let victim_status = statuses.iter().find(|node| node.id == victim).unwrap();
     assert_eq!(victim_status.diverged_from.len(), 2);
     let index = victim_status.checkpoint.unwrap().index;
     let line = format!("the states of node {leader} and node {victim} differ at log index {index}");
-    assert!(logged(&line), "{line} not logged");
+    assert!(log_contains(&line), "{line} not logged");
 }

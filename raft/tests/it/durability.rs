@@ -61,7 +61,7 @@ struct Model {
 }
 
 impl Model {
-    fn of(contents: &LogContents) -> Self {
+    fn from_log(contents: &LogContents) -> Self {
         let entries = contents.entries.iter().map(|entry| (entry.position.index, entry.clone())).collect();
         Self { entries, purged: contents.purged, vote: contents.vote }
     }
@@ -144,7 +144,7 @@ fn child_that_is_killed() {
         return;
     };
     let (wal, contents) = Wal::open(config(Path::new(&dir))).unwrap();
-    let mut model = Model::of(&contents);
+    let mut model = Model::from_log(&contents);
     let mut random = Random(seed.parse().unwrap());
     let (sender, acknowledged) = channel();
     let mut in_flight = 0;
@@ -206,7 +206,7 @@ fn round(dir: &Path, model: &mut Model, seed: u64) -> u64 {
     }
     let (wal, contents) = Wal::open(config(dir)).unwrap();
     drop(wal);
-    let found = Model::of(&contents);
+    let found = Model::from_log(&contents);
     assert!(
         possible.contains(&found),
         "seed {seed}: {acknowledged} operations acknowledged, found {found:?}"
@@ -227,11 +227,11 @@ fn nothing_acknowledged_is_lost_by_kill_9() {
 
 /// Builds a log through several kill rounds and returns its model. The newest segment is large enough for corruption to
 /// hit records rather than the header.
-fn killed_log(dir: &Path) -> Model {
+fn crashed_log(dir: &Path) -> Model {
     let mut model = Model::default();
     for seed in 100.. {
         round(dir, &mut model, seed);
-        if seed >= 103 && used(&newest(dir)) > 16 * 1024 {
+        if seed >= 103 && used_len(&newest_segment(dir)) > 16 * 1024 {
             break;
         }
     }
@@ -259,7 +259,7 @@ fn segments(dir: &Path) -> Vec<PathBuf> {
 }
 
 /// Returns the end of the records in a segment, ignoring trailing zeros in the last body.
-fn used(path: &Path) -> u64 {
+fn used_len(path: &Path) -> u64 {
     let bytes = fs::read(path).unwrap();
     u64::try_from(bytes.iter().rposition(|byte| *byte != 0).unwrap() + 1).unwrap()
 }
@@ -274,7 +274,7 @@ struct RecoveryCounts {
 /// Corrupts copies of a log. Each must either recover all acknowledged data or fail with recovery instructions.
 fn check_corruption(corrupt: impl Fn(&Path, &mut Random)) -> RecoveryCounts {
     let original = tempfile::tempdir().unwrap();
-    let model = killed_log(original.path());
+    let model = crashed_log(original.path());
     let mut counts = RecoveryCounts::default();
     for seed in 0..COPIES {
         let copy = tempfile::tempdir().unwrap();
@@ -282,7 +282,7 @@ fn check_corruption(corrupt: impl Fn(&Path, &mut Random)) -> RecoveryCounts {
         corrupt(copy.path(), &mut Random(seed));
         match Wal::open(config(copy.path())) {
             Ok((_wal, contents)) => {
-                assert_eq!(Model::of(&contents), model, "seed {seed}: recovered different contents");
+                assert_eq!(Model::from_log(&contents), model, "seed {seed}: recovered different contents");
                 counts.opened += 1;
             }
             Err(error @ OpenError::Corrupt { .. }) => {
@@ -308,7 +308,7 @@ fn overwrite(path: &Path, from: u64, length: u64, random: Option<&mut Random>) {
     file.write_all_at(&bytes, from).unwrap();
 }
 
-fn newest(dir: &Path) -> PathBuf {
+fn newest_segment(dir: &Path) -> PathBuf {
     segments(dir).pop().unwrap()
 }
 
@@ -316,8 +316,8 @@ fn newest(dir: &Path) -> PathBuf {
 fn zeroed_or_garbled_acknowledged_tail_is_rejected() {
     for garbled in [false, true] {
         let counts = check_corruption(|dir, random| {
-            let (path, length) = (newest(dir), 16 + random.below(4080));
-            overwrite(&path, used(&path) - length, length, garbled.then_some(random));
+            let (path, length) = (newest_segment(dir), 16 + random.below(4080));
+            overwrite(&path, used_len(&path) - length, length, garbled.then_some(random));
         });
         assert_eq!(counts.rejected, COPIES, "garbled: {garbled}, {counts:?}");
     }
@@ -326,8 +326,8 @@ fn zeroed_or_garbled_acknowledged_tail_is_rejected() {
 #[test]
 fn trailing_garbage_is_discarded() {
     let counts = check_corruption(|dir, random| {
-        let path = newest(dir);
-        let from = used(&path) + 16;
+        let path = newest_segment(dir);
+        let from = used_len(&path) + 16;
         overwrite(&path, from, 300, Some(random));
     });
     assert_eq!(counts.opened, COPIES, "{counts:?}");
@@ -339,7 +339,7 @@ fn single_corrupt_byte_is_rejected() {
         let paths = segments(dir);
         let count = u64::try_from(paths.len()).unwrap();
         let path = &paths[usize::try_from(random.below(count)).unwrap()];
-        let offset = random.below(used(path));
+        let offset = random.below(used_len(path));
         overwrite(path, offset, 1, Some(random));
     });
     assert_eq!(counts.rejected, COPIES, "{counts:?}");
@@ -348,8 +348,8 @@ fn single_corrupt_byte_is_rejected() {
 #[test]
 fn truncation_by_4_kib_is_rejected() {
     let counts = check_corruption(|dir, random| {
-        let path = newest(dir);
-        let end = used(&path);
+        let path = newest_segment(dir);
+        let end = used_len(&path);
         let length = end - 4096 - random.below(512);
         OpenOptions::new().write(true).open(&path).unwrap().set_len(length).unwrap();
     });
@@ -359,8 +359,8 @@ fn truncation_by_4_kib_is_rejected() {
 #[test]
 fn truncation_at_block_boundary_is_rejected() {
     let counts = check_corruption(|dir, random| {
-        let path = newest(dir);
-        let boundary = ((used(&path) - 1) / 4096 - random.below(2)) * 4096;
+        let path = newest_segment(dir);
+        let boundary = ((used_len(&path) - 1) / 4096 - random.below(2)) * 4096;
         OpenOptions::new().write(true).open(&path).unwrap().set_len(boundary).unwrap();
     });
     assert_eq!(counts.rejected, COPIES, "{counts:?}");
@@ -383,7 +383,7 @@ fn stale_log_copy_is_rejected() {
     for only_vote in [false, true] {
         let dir = tempfile::tempdir().unwrap();
         let backup = tempfile::tempdir().unwrap();
-        let mut model = killed_log(dir.path());
+        let mut model = crashed_log(dir.path());
         copy_dir(&dir.path().join("wal"), &backup.path().join("wal"));
         let (wal, _) = Wal::open(config(dir.path())).unwrap();
         let vote = VoteRecord { term: model.vote.unwrap().term + 1, node: 3, committed: false };

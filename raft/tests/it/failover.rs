@@ -129,8 +129,8 @@ async fn commit_respects_request_deadline() {
     let follower = nodes.any_follower().await;
     nodes.kill_all_but(follower).await;
     let (store, deadline) = (nodes.get(follower), Instant::now() + Duration::from_millis(200));
-    let ended = tokio::time::timeout(TEST_TIMEOUT, store.commit_with_deadline(set("t", 1), deadline)).await;
-    assert!(matches!(ended, Ok(Err(CommitError::Unavailable | CommitError::OutcomeUnknown))), "{ended:?}");
+    let result = tokio::time::timeout(TEST_TIMEOUT, store.commit_with_deadline(set("t", 1), deadline)).await;
+    assert!(matches!(result, Ok(Err(CommitError::Unavailable | CommitError::OutcomeUnknown))), "{result:?}");
 }
 
 #[tokio::test]
@@ -147,15 +147,15 @@ async fn leader_without_quorum_reports_it_and_commits_nothing() {
     wait_until("the leader detects quorum loss", || !leader.status().quorum).await;
     // The outcome may be unknown if the entry was proposed before the quorum loss was detected, but it is never a
     // success.
-    let lost = leader.commit(set("t", 2)).await;
-    assert!(matches!(lost, Err(CommitError::Unavailable | CommitError::OutcomeUnknown)), "{lost:?}");
+    let result = leader.commit(set("t", 2)).await;
+    assert!(matches!(result, Err(CommitError::Unavailable | CommitError::OutcomeUnknown)), "{result:?}");
     assert!(matches!(leader.barrier().await, Err(CommitError::Unavailable)));
     for id in others {
         nodes.start(id).await;
     }
     nodes.leader().await;
     let state = barrier_with_retry(&leader).await;
-    if lost == Err(CommitError::Unavailable) {
+    if result == Err(CommitError::Unavailable) {
         assert_eq!(counter(&*state, "t"), 1, "a commit that failed as Unavailable was applied");
     }
     commit_with_retry(&leader, &set("t", 3)).await;

@@ -5,13 +5,11 @@ mod admission;
 #[cfg(test)]
 mod at_most_once;
 #[cfg(test)]
-mod audit;
+mod audit_hash_chain;
 #[cfg(test)]
 mod catch_up;
 #[cfg(test)]
 mod cluster;
-#[cfg(test)]
-mod conformance;
 #[cfg(test)]
 mod deposed_leader;
 #[cfg(test)]
@@ -23,14 +21,16 @@ mod failover;
 #[cfg(test)]
 mod file_handles;
 #[cfg(test)]
-mod golden_format;
+mod format_levels;
 #[cfg(test)]
-mod levels;
+mod golden_format;
 #[cfg(test)]
 mod membership_change;
 #[cfg(test)]
 mod restore;
 #[cfg(test)]
+mod storage_conformance;
+#[cfg(test)]
 mod support;
 #[cfg(test)]
-mod time;
+mod time_rewind;

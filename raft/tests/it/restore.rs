@@ -2,7 +2,7 @@
 
 use tessera_core::{time::UnixMillis, txn::Txn};
 use tessera_raft::{
-    archive::{self, ArchiveReader},
+    backup_archive::{self, ArchiveReader},
     cluster::{JoinDecision, JoinResponse, Member, Store},
     restore::{RestoreError, RestoreTarget},
 };
@@ -20,9 +20,9 @@ async fn sample_archive() -> Vec<u8> {
     let store = nodes.get(1);
     commit_each(&store, "a", [3, 7]).await;
     let state = store.barrier().await.unwrap();
-    let header = archive::header(&state, OLD_CLUSTER, 1, UnixMillis(5), Vec::new());
+    let header = backup_archive::header(&state, OLD_CLUSTER, 1, UnixMillis(5), Vec::new());
     let mut bytes = Vec::new();
-    archive::write(&state, &header, &mut bytes).unwrap();
+    backup_archive::write(&state, &header, &mut bytes).unwrap();
     bytes
 }
 
@@ -53,8 +53,8 @@ async fn archive_restores_into_three_node_cluster() {
     admit_all(&first);
     for node in 2..=3 {
         let joining = open(nodes.config(node)).await.unwrap();
-        let answer = joining.request_join(&first.listen_addr().to_string(), None).await;
-        let JoinResponse::Admitted(genesis) = answer else { panic!("{answer:?}") };
+        let response = joining.request_join(&first.listen_addr().to_string(), None).await;
+        let JoinResponse::Admitted(genesis) = response else { panic!("{response:?}") };
         joining.admit(genesis).await.unwrap();
         joining.kill().await;
         drop(joining);
@@ -102,9 +102,9 @@ async fn invalid_target_is_rejected_and_left_untouched() {
     std::fs::write(temp_dir.path().join("b/file"), "x").unwrap();
     let used = target(CLUSTER, "b");
     assert!(matches!(restore(&used, &bytes), Err(RestoreError::NotEmpty(_))));
-    let refused = RestoreTarget { data_dir: temp_dir.path().join("c"), ..used };
-    let outcome = refused
-        .restore(ArchiveReader::open(bytes.as_slice()).unwrap(), |_| Err::<Txn, _>("unfit".to_owned()));
+    let fresh = RestoreTarget { data_dir: temp_dir.path().join("c"), ..used };
+    let outcome =
+        fresh.restore(ArchiveReader::open(bytes.as_slice()).unwrap(), |_| Err::<Txn, _>("unfit".to_owned()));
     assert!(matches!(outcome, Err(RestoreError::InvalidState(_))));
     assert!(!temp_dir.path().join("a").exists() && !temp_dir.path().join("c").exists());
     assert_eq!(std::fs::read_dir(temp_dir.path().join("b")).unwrap().count(), 1);

@@ -131,12 +131,12 @@ impl TestCluster {
     }
 
     pub(crate) async fn start_with(&mut self, node: u64, config: StoreConfig) -> Store {
-        let resolver =
+        let store =
             open(config).await.unwrap_or_else(|error| panic!("failed to start node {node}: {error:?}"));
-        resolver.admit(GENESIS).await.unwrap();
-        self.addresses.insert(node, resolver.listen_addr());
-        self.running.insert(node, resolver.clone());
-        resolver
+        store.admit(GENESIS).await.unwrap();
+        self.addresses.insert(node, store.listen_addr());
+        self.running.insert(node, store.clone());
+        store
     }
 
     /// Stops a node without transferring leadership.
@@ -209,11 +209,13 @@ impl TestCluster {
     pub(crate) async fn leader(&self) -> u64 {
         let mut leader = 0;
         wait_until("the nodes agree on a leader", || {
-            let seen: Vec<_> = self.all().iter().map(|store| store.status()).collect();
-            let Some(first) = seen[0].leader.filter(|id| self.running.contains_key(id)) else { return false };
+            let statuses: Vec<_> = self.all().iter().map(|store| store.status()).collect();
+            let Some(first) = statuses[0].leader.filter(|id| self.running.contains_key(id)) else {
+                return false;
+            };
             leader = first;
-            seen.iter().all(|status| status.leader == Some(first))
-                && seen.iter().any(|status| status.node_id == first && status.role == Role::Leader)
+            statuses.iter().all(|status| status.leader == Some(first))
+                && statuses.iter().any(|status| status.node_id == first && status.role == Role::Leader)
         })
         .await;
         leader
@@ -228,8 +230,8 @@ impl TestCluster {
             if leader == target {
                 return;
             }
-            let handed_over = self.get(leader).transfer_leadership(target).await;
-            assert!(Instant::now() < deadline, "leadership transfer failed: {handed_over:?}");
+            let result = self.get(leader).transfer_leadership(target).await;
+            assert!(Instant::now() < deadline, "leadership transfer failed: {result:?}");
         }
     }
 

@@ -6,7 +6,7 @@ pub(crate) mod tokens;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use tessera_api_http::describe::{Number, OneOf, Param, optional};
+use tessera_api_http::endpoint_doc::{Number, OneOf, Param, optional};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::LazyList;
 use tessera_core::decide::users::userlist::ListedUser;
@@ -96,7 +96,7 @@ const PAGING: &[Param] = &[
 ];
 
 /// Describes the free-form search parameters of user lists.
-const FIELDS: &str = "filter on the user attribute of the same name; `*` is a wildcard";
+const ATTRIBUTE_FILTER_DOC: &str = "filter on the user attribute of the same name; `*` is a wildcard";
 
 /// Builds search terms from all non-empty parameters not in `reserved`, mapping API field names to resolver attributes.
 fn terms(params: &Params, reserved: &[&str]) -> Vec<SearchTerm> {

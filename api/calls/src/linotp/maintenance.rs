@@ -4,7 +4,7 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Number, Text, optional, value, value_with};
+use tessera_api_http::endpoint_doc::{Doc, Number, Text, optional, value, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};

@@ -6,12 +6,12 @@ pub(crate) mod users;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use tessera_api_http::describe::{Number, OneOf, Param, Text, optional};
+use tessera_api_http::endpoint_doc::{Number, OneOf, Param, Text, optional};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::LazyList;
 use tessera_core::decision::Refusal;
 
-const ROWS: u64 = 20;
+const DEFAULT_PAGE_SIZE: u64 = 20;
 
 /// A page of a table.
 #[derive(Serialize, JsonSchema)]
@@ -54,7 +54,7 @@ impl GridQuery {
     fn read(params: &Params) -> Result<Self, Refusal> {
         Ok(Self {
             page: params.number("page")?.unwrap_or(1).max(1),
-            size: params.number("rp")?.filter(|size| *size > 0).unwrap_or(ROWS),
+            size: params.number("rp")?.filter(|size| *size > 0).unwrap_or(DEFAULT_PAGE_SIZE),
             sort_by: params.owned("sortname"),
             descending: params.text("sortorder").is_some_and(|order| order.eq_ignore_ascii_case("desc")),
             query: params.owned("query"),

@@ -7,11 +7,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, Param, Text, optional, value};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, Param, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::reports::count::{Counts, TokenStatus};
+use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::system::monitoring::{
     CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUsage,
     UserCounts,

@@ -16,13 +16,16 @@ use tracing::Instrument as _;
 
 /// The rows of a page, in order. A long page must be iterated on a blocking thread.
 pub(crate) struct TokenRows {
-    pub(crate) is_long: bool,
+    pub(crate) should_stream: bool,
     rows: Box<dyn Iterator<Item = io::Result<TokenRow>> + Send>,
 }
 
 impl TokenRows {
     /// Maps the rows into a lazily serialized sequence.
-    pub(crate) fn each<T: 'static>(self, convert: impl Fn(TokenRow) -> T + Send + 'static) -> LazyList<T> {
+    pub(crate) fn map_lazily<T: 'static>(
+        self,
+        convert: impl Fn(TokenRow) -> T + Send + 'static,
+    ) -> LazyList<T> {
         LazyList::new(self.map(move |row| row.map(&convert)))
     }
 }
@@ -37,7 +40,7 @@ impl Iterator for TokenRows {
 
 impl From<Vec<TokenRow>> for TokenRows {
     fn from(rows: Vec<TokenRow>) -> Self {
-        Self { is_long: false, rows: Box::new(rows.into_iter().map(Ok)) }
+        Self { should_stream: false, rows: Box::new(rows.into_iter().map(Ok)) }
     }
 }
 
@@ -48,7 +51,7 @@ pub(crate) async fn list_tokens(call: &Call, show: ShowTokens) -> Result<TokenPa
         Rows::Deferred(page) => {
             let (sender, rows) = batches();
             tokio::spawn(produce_rows(page, pinned.without_users(), sender).instrument(request_span()));
-            TokenRows { is_long: true, rows: Box::new(rows) }
+            TokenRows { should_stream: true, rows: Box::new(rows) }
         }
     }))
 }

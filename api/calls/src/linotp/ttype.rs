@@ -6,10 +6,10 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, Doc, Param, Secret, Text, optional, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, Param, Secret, Text, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, ReplyOutcome};
-use tessera_core::decide::login::phone::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
+use tessera_core::decide::login::phone_app::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
 use tessera_core::decision::Refusal;
 
 const PARAMS: &[Param] = &[
@@ -49,17 +49,17 @@ struct Code {
 pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
     let credential = call.params.take_secret("enrollment_credential");
     let param = |name: &str| call.params.text(name).unwrap_or_default().to_owned();
-    let refused = |failure: Failure| failure.with_status(StatusCode::BAD_REQUEST);
+    let bad_request = |failure: Failure| failure.with_status(StatusCode::BAD_REQUEST);
     let has = |name: &str| call.params.has(name);
     if credential.is_none() && has("timestamp") && !has("new_fb_token") {
         let poll =
             Poll { serial: param("serial"), timestamp: param("timestamp"), signature: param("signature") };
-        let open: Vec<BTreeMap<&str, String>> = call.run(poll).await.map_err(refused)?;
+        let open: Vec<BTreeMap<&str, String>> = call.run(poll).await.map_err(bad_request)?;
         return Ok(reply::value(open));
     }
     if let Some(credential) = credential {
         let request = EnrollPhone { serial: param("serial"), credential, public_key: param("pubkey") };
-        let public_key = call.run(request).await.map_err(refused)?;
+        let public_key = call.run(request).await.map_err(bad_request)?;
         return Ok(reply::success(true, 1, Some(Paired { public_key })));
     }
     if has("new_fb_token") {
@@ -69,12 +69,12 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
             timestamp: param("timestamp"),
             signature: param("signature"),
         };
-        call.run(request).await.map_err(refused)?;
+        call.run(request).await.map_err(bad_request)?;
         return Ok(reply::value(true));
     }
     if !has("nonce") {
         // iPhones first send an empty request to obtain network permission.
-        return Err(refused(Failure::Refused { refusal: Refusal::MissingParameter("nonce"), id: 0 }));
+        return Err(bad_request(Failure::Refused { refusal: Refusal::MissingParameter("nonce"), id: 0 }));
     }
     let decided = call
         .run(PrivacyideaPushResponse {
@@ -86,7 +86,7 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
             reason: call.params.owned("decline_reason"),
         })
         .await
-        .map_err(refused)?;
+        .map_err(bad_request)?;
     let outcome = if decided.is_accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
     let reply = match decided.code {
         Some(display_code) => {

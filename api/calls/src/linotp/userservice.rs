@@ -9,7 +9,7 @@ mod response;
 pub(crate) mod routes;
 mod verify;
 
-use tessera_api_http::describe::{Param, Secret, optional};
+use tessera_api_http::endpoint_doc::{Param, Secret, optional};
 
 /// The parameter shared by all calls that require a session.
 const SESSION: &[Param] =

@@ -4,7 +4,7 @@ use http::StatusCode;
 use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, Secret, TRANSACTION, Text, USER, optional};
+use tessera_api_http::endpoint_doc::{Doc, Param, Secret, TRANSACTION, Text, USER, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
@@ -17,11 +17,11 @@ use tessera_core::decide::login::validate::Check;
 use tessera_core::secret::SecretText;
 
 use super::{
-    ENVELOPE, answer, challenge, envelope, is_one_of, merge, normalize, offline, requested_type, result,
+    ENVELOPE, answer, challenge, envelope, is_from_plugin, merge, normalize, offline, requested_type, result,
 };
 use crate::linotp::validate::check::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
-use crate::linotp::validate::wait::{self, PhoneConfirmation};
+use crate::linotp::validate::push_wait::{self, PhoneConfirmation};
 
 /// Plugins that store offline data. Sending it to others would waste a hundred of the token's codes.
 const OFFLINE_PLUGINS: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
@@ -41,7 +41,7 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let mut call = normalize(call, "validate/check");
     let request = PrivacyideaCheck {
         credential: read(&mut call),
-        supports_offline: is_one_of(&call, &OFFLINE_PLUGINS),
+        supports_offline: is_from_plugin(&call, &OFFLINE_PLUGINS),
     };
     let is_passkey = matches!(request.credential, Credential::Passkey(_));
     let PrivacyideaVerdict { verdict, accepted, offline } = run(&call, request).await?;
@@ -98,10 +98,11 @@ async fn run(call: &Call, request: PrivacyideaCheck) -> Result<PrivacyideaVerdic
         decided => decided,
     };
     let first = decide(request).await?;
-    match wait::for_phone(call, &first.verdict).await? {
+    match push_wait::await_phone(call, &first.verdict).await? {
         PhoneConfirmation::NotRequired => Ok(first),
         PhoneConfirmation::Confirmed(check) => {
-            decide(PrivacyideaCheck { credential: Credential::Named(*check), supports_offline: false }).await
+            decide(PrivacyideaCheck { credential: Credential::UserOrSerial(*check), supports_offline: false })
+                .await
         }
         PhoneConfirmation::Unconfirmed => Ok(PrivacyideaVerdict::default()),
     }
@@ -132,7 +133,7 @@ fn read(call: &mut Call) -> Credential {
         }
         answer => {
             let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();
-            Credential::Named(Check { pass: Some(pass), transaction_id, ..base_check(call) })
+            Credential::UserOrSerial(Check { pass: Some(pass), transaction_id, ..base_check(call) })
         }
     }
 }
@@ -157,7 +158,7 @@ pub(crate) const INITIALIZE: Doc = Doc { replies: ENVELOPE, ..passkey::INITIALIZ
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
     let call = normalize(call, "validate/initialize");
-    Ok(answer(&call, false, "CHALLENGE", &json!(Detail::of(&passkey::begin(&call).await?))))
+    Ok(answer(&call, false, "CHALLENGE", &json!(Detail::new(&passkey::begin(&call).await?))))
 }
 
 pub(crate) const POLL: Doc =

@@ -4,7 +4,7 @@ use data_encoding::{BASE64_NOPAD, HEXLOWER};
 use http::StatusCode;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ONE_SERIAL, Secret, optional, required};
+use tessera_api_http::endpoint_doc::{Doc, ONE_SERIAL, Secret, optional, required};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::algo::pbkdf2;

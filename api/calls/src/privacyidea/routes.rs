@@ -5,7 +5,7 @@ use tessera_api_http::endpoint::IN_HANDLER;
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 
-use super::{check, offline, service};
+use super::{check, offline, service_account};
 
 /// Adds the routes, which are enabled by `http.compatibility`.
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
@@ -15,9 +15,9 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Any "/privacyidea/validate/initialize", Open => check::{initialize, INITIALIZE};
         Get "/privacyidea/validate/polltransaction", Open => check::{poll, POLL};
         Post "/privacyidea/validate/offlinerefill", Open => offline::{refill, REFILL};
-        Post "/privacyidea/auth", Open => service::{auth, AUTH};
-        Post "/privacyidea/validate/triggerchallenge", IN_HANDLER => service::{trigger, TRIGGER};
-        Get "/privacyidea/token/", IN_HANDLER => service::{list, LIST};
-        Post "/privacyidea/token/init", IN_HANDLER => service::{init, INIT};
+        Post "/privacyidea/auth", Open => service_account::{auth, AUTH};
+        Post "/privacyidea/validate/triggerchallenge", IN_HANDLER => service_account::{trigger, TRIGGER};
+        Get "/privacyidea/token/", IN_HANDLER => service_account::{list, LIST};
+        Post "/privacyidea/token/init", IN_HANDLER => service_account::{init, INIT};
     }
 }

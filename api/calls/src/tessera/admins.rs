@@ -2,15 +2,15 @@
 //!
 //! Requires a session with permission to read or write the system configuration. API keys are not accepted.
 
-pub(crate) mod keys;
+pub(crate) mod api_keys;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, Secret, Text, required, value};
+use tessera_api_http::endpoint_doc::{Doc, Param, Secret, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
+use tessera_core::decide::admins::local_accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
 
 const LOGIN: Param = required("username", Text, "username");
 const PASSWORD: Param = required("password", Secret, "new password, at least 8 characters");

@@ -4,13 +4,13 @@
 //! and `/cluster/status` shows the progress.
 
 pub(crate) mod backup;
+pub(crate) mod join_token;
 pub(crate) mod keys;
 pub(crate) mod remove;
 pub(crate) mod snapshot;
 pub(crate) mod status;
-pub(crate) mod token;
-pub(crate) mod transfer;
+pub(crate) mod transfer_leader;
 
-use tessera_api_http::describe::{Number, Param, required};
+use tessera_api_http::endpoint_doc::{Number, Param, required};
 
 const NODE: Param = required("node", Number, "node ID");

@@ -7,18 +7,18 @@ use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Number, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
-use tessera_node::audit::seal::SignAuditError;
+use tessera_node::audit::signing::SignAuditError;
 
 /// How long a comparison waits for the digests of large states, in seconds; shorter than the request timeout.
-const LIMIT_SECONDS: std::ops::RangeInclusive<u64> = 1..=15;
+const TIMEOUT_RANGE: std::ops::RangeInclusive<u64> = 1..=15;
 /// Default timeout in seconds.
-const LIMIT_DEFAULT: u64 = 8;
+const DEFAULT_TIMEOUT: u64 = 8;
 /// Audit log rows verified per request.
 const BATCH_ROWS: usize = 20_000;
 
@@ -81,8 +81,8 @@ pub(crate) const COMPARE: Doc = Doc::new("Compares the states of all nodes.", &[
 /// Creates a checkpoint and compares all nodes' states at it, waiting up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
-    let limit = number(&call, "limit")?.unwrap_or(LIMIT_DEFAULT);
-    let limit = Duration::from_secs(limit.clamp(*LIMIT_SECONDS.start(), *LIMIT_SECONDS.end()));
+    let limit = number(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT);
+    let limit = Duration::from_secs(limit.clamp(*TIMEOUT_RANGE.start(), *TIMEOUT_RANGE.end()));
     let states = store.compare_states(limit).await.map_err(RunError::from)?;
     let nodes: Vec<NodeComparison> = states
         .into_iter()
@@ -160,8 +160,8 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         call.shared.node.verify_audit(from, BATCH_ROWS).await.map_err(|error| read_failure(&error))?;
     let check = audit.chain;
     let broken = check.error.map(|cause| Fault { row: cause.row(), text: cause.to_string() });
-    let forged = audit.error.map(|cause| Fault { row: cause.row(), text: cause.to_string() });
-    let complete = check.is_complete() || forged.is_some();
+    let signature_error = audit.error.map(|cause| Fault { row: cause.row(), text: cause.to_string() });
+    let complete = check.is_complete() || signature_error.is_some();
     Ok(reply::value(History {
         node,
         anchor: position(check.anchor.number, &check.anchor.hash),
@@ -170,7 +170,7 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         signatures: audit.seals,
         signed: audit.signed,
         // Report a chain error first: signatures come after the rows that they cover.
-        fault: broken.or(forged),
+        fault: broken.or(signature_error),
         complete,
     }))
 }

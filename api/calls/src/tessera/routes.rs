@@ -5,8 +5,8 @@ use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::policy::catalogue::{access, cluster};
 
-use super::admins::{self, keys};
-use super::cluster::{backup, remove, snapshot, status, token, transfer};
+use super::admins::{self, api_keys};
+use super::cluster::{backup, join_token, remove, snapshot, status, transfer_leader};
 use super::{consistency, doctor};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
@@ -22,19 +22,19 @@ fn admins(table: RouteTable) -> RouteTable {
         Post "/admins/add", needs(&access::WRITE) => admins::{add, ADD};
         Post "/admins/password", needs(&access::WRITE) => admins::{set_password, SET_PASSWORD};
         Post "/admins/remove", needs(&access::WRITE) => admins::{remove, REMOVE};
-        Get "/admins/keys", needs(&access::READ) => keys::{list, LIST};
-        Post "/admins/keys/create", needs(&access::WRITE) => keys::{create, CREATE};
-        Post "/admins/keys/revoke", needs(&access::WRITE) => keys::{revoke, REVOKE};
+        Get "/admins/keys", needs(&access::READ) => api_keys::{list, LIST};
+        Post "/admins/keys/create", needs(&access::WRITE) => api_keys::{create, CREATE};
+        Post "/admins/keys/revoke", needs(&access::WRITE) => api_keys::{revoke, REVOKE};
     }
 }
 
 fn cluster(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/cluster/status", needs_local(&cluster::READ) => status::{status, STATUS};
-        Post "/cluster/token", needs(&cluster::MEMBERS) => token::{token, TOKEN};
+        Post "/cluster/token", needs(&cluster::MEMBERS) => join_token::{token, TOKEN};
         Post "/cluster/remove", needs(&cluster::MEMBERS) => remove::{remove, REMOVE};
         Post "/cluster/leave", needs(&cluster::MEMBERS) => remove::{leave, LEAVE};
-        Post "/cluster/transfer", needs(&cluster::MEMBERS) => transfer::{transfer, TRANSFER};
+        Post "/cluster/transfer", needs(&cluster::MEMBERS) => transfer_leader::{transfer, TRANSFER};
         Post "/cluster/snapshot", needs(&cluster::MAINTENANCE) => snapshot::{snapshot, SNAPSHOT};
         Get "/cluster/states", needs_local(&cluster::READ) => consistency::{states, STATES};
         Post "/cluster/compare", needs(&cluster::MAINTENANCE) => consistency::{compare, COMPARE};

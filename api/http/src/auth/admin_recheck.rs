@@ -20,7 +20,7 @@ const SESSIONS_MAX: usize = 10_000;
 
 /// Caches when a resolver last confirmed each session.
 #[derive(Debug)]
-pub struct MembershipCache {
+pub struct RevalidationCache {
     ttl: Duration,
     entries: Mutex<HashMap<String, CacheEntry>>,
 }
@@ -33,7 +33,7 @@ struct CacheEntry {
     credential: String,
 }
 
-impl MembershipCache {
+impl RevalidationCache {
     pub fn new(ttl: Duration) -> Self {
         Self { ttl, entries: Mutex::default() }
     }
@@ -110,7 +110,7 @@ mod tests {
 
     #[test]
     fn entries_are_per_session_and_expire() {
-        let (cache, now) = (MembershipCache::new(AGE), Instant::now());
+        let (cache, now) = (RevalidationCache::new(AGE), Instant::now());
         let (one, other) = (claims("a", "eve", "x"), claims("b", "eve", "x"));
         assert!(!cache.is_fresh(&one, now));
         cache.remember(&one, now);
@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn memory_is_bounded() {
-        let (cache, now) = (MembershipCache::new(AGE), Instant::now());
+        let (cache, now) = (RevalidationCache::new(AGE), Instant::now());
         for number in 0..=SESSIONS_MAX {
             cache.remember(&claims(&number.to_string(), "eve", "x"), now);
         }

@@ -75,7 +75,7 @@ pub(crate) fn read<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 
 impl CookieOptions {
     /// Formats a `Set-Cookie` value. `SameSite=Lax` allows cross-site links but not cross-site form posts.
-    fn line(self, name: &str, value: &str, http_only: bool) -> String {
+    fn format(self, name: &str, value: &str, http_only: bool) -> String {
         let age = if self.session { String::new() } else { format!(" Max-Age={MAX_AGE};") };
         let secure = if self.secure { " Secure;" } else { "" };
         let http_only = if http_only { " HttpOnly;" } else { "" };
@@ -84,14 +84,14 @@ impl CookieOptions {
 
     /// Adds the cookie whose value `/admin/getsession` clients echo in later calls.
     pub fn set_legacy(self, reply: Reply, id: &str) -> Reply {
-        with_cookie(reply, &self.line("admin_session", id, true))
+        with_cookie(reply, &self.format("admin_session", id, true))
     }
 
     /// Adds the session cookies to a reply.
     pub fn set(self, reply: Reply, names: &CookieNames, token: &str, csrf: &str) -> Reply {
         names.pairs().iter().fold(reply, |reply, [access, readable]| {
-            let reply = with_cookie(reply, &self.line(access, token, true));
-            with_cookie(reply, &self.line(readable, csrf, false))
+            let reply = with_cookie(reply, &self.format(access, token, true));
+            with_cookie(reply, &self.format(readable, csrf, false))
         })
     }
 }
@@ -100,8 +100,8 @@ impl CookieOptions {
 pub fn clear(reply: Reply, names: &CookieNames) -> Reply {
     let legacy_names = LEGACY_NAMES.iter().filter(|_| names.common).map(|name| (*name).to_owned());
     names.pairs().into_iter().flatten().chain(legacy_names).fold(reply, |reply, name| {
-        let ended = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/; SameSite=Lax";
-        with_cookie(reply, &format!("{name}=; {ended}"))
+        let expiry = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/; SameSite=Lax";
+        with_cookie(reply, &format!("{name}=; {expiry}"))
     })
 }
 

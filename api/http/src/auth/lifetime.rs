@@ -21,13 +21,13 @@ pub struct Lifetime {
 
 impl Lifetime {
     /// Returns the absolute deadline, in Unix seconds, of a session that started at `began_at`.
-    pub const fn limit(self, began_at: UnixMillis) -> u64 {
+    pub const fn deadline(self, began_at: UnixMillis) -> u64 {
         began_at.plus_seconds(self.max).seconds()
     }
 
     /// Returns the expiry, in Unix seconds, of a token issued now.
     pub(crate) fn expiry(self, began_at: UnixMillis, now: UnixMillis) -> Option<u64> {
-        (self.expires > 0).then(|| now.plus_seconds(self.expires).seconds().min(self.limit(began_at)))
+        (self.expires > 0).then(|| now.plus_seconds(self.expires).seconds().min(self.deadline(began_at)))
     }
 }
 
@@ -39,7 +39,7 @@ impl Claims {
 
     /// Returns true if the session has reached its absolute lifetime. The token's own expiry may be later, or absent.
     pub(crate) fn is_too_old(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
-        lifetime.limit(self.started_at()) <= now.seconds()
+        lifetime.deadline(self.started_at()) <= now.seconds()
     }
 
     /// Returns the latest time at which any copy of the session can expire. A copy may have just been renewed, possibly
@@ -57,7 +57,7 @@ impl Claims {
 
     /// Returns true if the session is close enough to expiry to be renewed.
     pub fn needs_renewal(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
-        let can_be_extended = |end: &u64| *end < lifetime.limit(self.started_at());
+        let can_be_extended = |end: &u64| *end < lifetime.deadline(self.started_at());
         self.exp
             .filter(can_be_extended)
             .is_some_and(|end| end.saturating_sub(now.seconds()) < lifetime.refresh)

@@ -4,10 +4,10 @@
 
 use http::{HeaderMap, Method};
 use subtle::ConstantTimeEq as _;
+use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::session::{
     AuthenticatedAdmin, is_revoked, session_fingerprint, signing_key,
 };
-use tessera_core::decide::admins::sign_out::is_signed_out;
 use tessera_core::facts::{AdminSession, Administrator};
 use tessera_core::resolver_name::is_local_admins;
 use tessera_core::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
@@ -271,7 +271,7 @@ pub struct RequestCredentials<'a> {
     /// The form field with the CSRF token, if forms may carry it.
     pub(crate) form_csrf: Option<&'a str>,
     /// The session ID, which `/admin/getsession` clients send instead because they do not track CSRF token renewals.
-    pub(crate) legacy: Option<&'a str>,
+    pub(crate) legacy_id: Option<&'a str>,
 }
 
 impl RequestCredentials<'_> {
@@ -303,15 +303,12 @@ impl RequestCredentials<'_> {
         let claims = jwt::verify(token, key, now.seconds())?;
         let passes_csrf = matches!(*self.method, Method::GET | Method::HEAD)
             || self.csrf_matches(&claims.csrf, names)
-            || self.legacy.is_some_and(|id| constant_time_eq(id.as_bytes(), claims.jti.as_bytes()));
+            || self.legacy_id.is_some_and(|id| constant_time_eq(id.as_bytes(), claims.jti.as_bytes()));
         if !passes_csrf {
             return Err(InvalidToken);
         }
         if is_revoked(state, &claims.jti) {
-            tracing::warn!(
-                session.login = claims.sub.username,
-                "a session token was used after logout"
-            );
+            tracing::warn!(session.login = claims.sub.username, "a session token was used after logout");
             return Err(InvalidToken);
         }
         Ok(claims)

@@ -11,7 +11,7 @@ use super::Call;
 use crate::auth::cookie;
 use crate::error::Failure;
 use crate::reply::{Reply, date};
-use crate::user_session::{UserCookie, portal_cookie_name};
+use crate::selfservice_cookie::{UserCookie, portal_cookie_name};
 
 /// The minimum duration of a failed sign-in, so that timing does not reveal whether the user exists.
 const MIN_REJECTION_TIME: Duration = Duration::from_millis(500);

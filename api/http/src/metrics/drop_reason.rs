@@ -76,9 +76,10 @@ impl DropReason {
             Self::Busy => {
                 ("the node is overloaded or stopping", "der Knoten ist überlastet oder wird beendet")
             }
-            Self::Duplicate => {
-                ("an identical packet is already being processed", "ein identisches Paket wird bereits verarbeitet")
-            }
+            Self::Duplicate => (
+                "an identical packet is already being processed",
+                "ein identisches Paket wird bereits verarbeitet",
+            ),
             Self::UnreadableSecret => (
                 "failed to decrypt the stored shared secret; check this node's cluster key",
                 "das Shared Secret lässt sich nicht entschlüsseln; prüfen Sie den Cluster-Schlüssel",

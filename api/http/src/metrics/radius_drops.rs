@@ -16,7 +16,7 @@ const LOG_SECONDS: u64 = 10;
 const RETENTION_SECONDS: u64 = 600;
 
 /// The packets that this node has dropped.
-pub struct Drops {
+pub struct DropTracker {
     counters: BTreeMap<DropReason, IntCounter>,
     last: Mutex<BTreeMap<DropReason, LastDrop>>,
 }
@@ -27,7 +27,7 @@ struct LastDrop {
     logged_at: UnixMillis,
 }
 
-impl Drops {
+impl DropTracker {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let opts = Opts::new(
             "tessera_radius_dropped_total",

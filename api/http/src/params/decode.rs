@@ -65,20 +65,20 @@ fn boundary(attributes: &str) -> Option<String> {
 /// # Errors
 /// If the body does not match its type, or there are too many parameters.
 pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, DecodeError> {
-    let mut collected = Collector::default();
+    let mut collector = Collector::default();
     match kind {
-        BodyKind::Json => collected.json(body)?,
-        BodyKind::None => collected.urlencoded(query.unwrap_or_default().as_bytes())?,
+        BodyKind::Json => collector.json(body)?,
+        BodyKind::None => collector.urlencoded(query.unwrap_or_default().as_bytes())?,
         BodyKind::Form => {
-            collected.urlencoded(query.unwrap_or_default().as_bytes())?;
-            collected.urlencoded(body)?;
+            collector.urlencoded(query.unwrap_or_default().as_bytes())?;
+            collector.urlencoded(body)?;
         }
         BodyKind::Multipart(boundary) => {
-            collected.urlencoded(query.unwrap_or_default().as_bytes())?;
-            collected.multipart(body, &boundary)?;
+            collector.urlencoded(query.unwrap_or_default().as_bytes())?;
+            collector.multipart(body, &boundary)?;
         }
     }
-    Ok(collected.finish())
+    Ok(collector.finish())
 }
 
 #[derive(Default)]
@@ -196,7 +196,7 @@ impl Collector {
             let (head, content) = split_once(part, b"\r\n\r\n").unwrap_or((part, b""));
             // Only the content of a file matters, so its name may have any encoding.
             let (head, is_utf8) = utf8_or_latin1(head);
-            match field_of(&head) {
+            match parse_part_header(&head) {
                 Some((name, None)) => {
                     self.latin1 |= !is_utf8;
                     let value = self.text(content);
@@ -278,7 +278,7 @@ fn split_once<'a>(bytes: &'a [u8], separator: &[u8]) -> Option<(&'a [u8], &'a [u
 }
 
 /// Returns a part's field name and file name, if any. Files are not parameters (RFC 7578 section 4.2).
-fn field_of(head: &str) -> Option<(String, Option<String>)> {
+fn parse_part_header(head: &str) -> Option<(String, Option<String>)> {
     let disposition = head.lines().find_map(|line| {
         let (name, value) = line.split_once(':')?;
         name.trim().eq_ignore_ascii_case("content-disposition").then_some(value)

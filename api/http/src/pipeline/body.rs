@@ -8,8 +8,8 @@ use http::request::Parts;
 use http_body_util::BodyExt as _;
 
 use crate::admin_auth;
-use crate::describe::RequestClass;
 use crate::endpoint::Endpoint;
+use crate::endpoint_doc::RequestClass;
 use crate::error;
 use crate::metrics::Limit;
 use crate::params::decode;
@@ -17,7 +17,7 @@ use crate::params::{BodyKind, Params};
 use crate::reply::{Reply, plain_page};
 use crate::settings::BODY_BYTES_MAX;
 use crate::state::SharedState;
-use crate::uploads::{BodyBuffer, Reservation, offload_if_large};
+use crate::upload_budget::{BodyBuffer, Reservation, offload_if_large};
 
 /// How much of an oversized body is read and discarded before the reply.
 const DISCARDED_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -37,7 +37,7 @@ pub(super) async fn read(
         } else {
             RequestClass::Form
         };
-    let bytes_max = if class == RequestClass::File { shared.uploads.file_max() } else { BODY_BYTES_MAX };
+    let bytes_max = if class == RequestClass::File { shared.uploads.max_file_size() } else { BODY_BYTES_MAX };
     let mut reservation = shared.uploads.reserve();
     let body = collect(body, &parts.headers, bytes_max, &mut reservation).await.inspect_err(|page| {
         if page.status == StatusCode::PAYLOAD_TOO_LARGE {
@@ -78,10 +78,10 @@ async fn collect(
     if headers.contains_key(EXPECT) && body.size_hint().lower() > to_u64(bytes_max) {
         return Err(too_large());
     }
-    let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-    let mut buffer = BodyBuffer::new(announced);
+    let declared_len = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+    let mut buffer = BodyBuffer::new(declared_len);
     let (mut discarded, mut is_busy) = (0_usize, false);
-    let refused = |is_busy| if is_busy { Reply::busy() } else { too_large() };
+    let rejection = |is_busy| if is_busy { Reply::busy() } else { too_large() };
     while let Some(frame) = body.frame().await {
         let Ok(frame) = frame else {
             return Err(plain_page(StatusCode::BAD_REQUEST, "The request could not be read."));
@@ -91,7 +91,7 @@ async fn collect(
         if discarded > 0 || buffer.len().saturating_add(data.len()) > bytes_max {
             discarded = discarded.saturating_add(data.len());
             if discarded > DISCARDED_BYTES_MAX {
-                return Err(refused(is_busy));
+                return Err(rejection(is_busy));
             }
         } else {
             if reservation.grow(buffer.len().saturating_add(data.len())).await {
@@ -103,7 +103,7 @@ async fn collect(
             }
         }
     }
-    if discarded > 0 { Err(refused(is_busy)) } else { Ok(buffer) }
+    if discarded > 0 { Err(rejection(is_busy)) } else { Ok(buffer) }
 }
 
 fn to_u64(length: usize) -> u64 {

@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rejected::RejectedRequest;
+use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
 
 use crate::call::Call;
 use crate::endpoint::Endpoint;
 use crate::error::{self, Failure, HttpErrors};
-use crate::guard::{LimitState, guarded};
-use crate::page::PageRequest;
+use crate::page_request::PageRequest;
 use crate::reply::Reply;
 use crate::state::SharedState;
+use crate::throttle::{LimitState, guarded};
 
 /// The data needed to audit a rejection after the handler has consumed the call.
 pub(super) struct FailureContext {
@@ -81,7 +81,7 @@ impl FailureContext {
         page_request: &PageRequest,
     ) -> Reply {
         match self.resolve_refusal(shared, failure).await {
-            Ok((refusal, ..)) => (shared.error_pages.refused)(page_request, &refusal),
+            Ok((refusal, ..)) => (shared.error_pages.render_refusal)(page_request, &refusal),
             Err(reply) => reply,
         }
     }

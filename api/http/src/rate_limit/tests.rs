@@ -102,7 +102,7 @@ fn owner(id: u32) -> LimitKey {
 }
 
 /// Counts how many of 1000 failures get through if each is followed by a success.
-fn allowed_of_1000(
+fn count_allowed(
     refusals: &FailureLimiter,
     all: &[LimitKey],
     refused: &[LimitKey],
@@ -123,25 +123,25 @@ fn allowed_of_1000(
 fn success_refunds_the_same_users_failures() {
     let refusals = new_limiter(6, 6);
     let all = [keys_for(&refusals, "192.0.2.1", "user=alice"), vec![owner(1)]].concat();
-    assert_eq!(allowed_of_1000(&refusals, &all, &[owner(1)], |_| owner(1)), 1000);
+    assert_eq!(count_allowed(&refusals, &all, &[owner(1)], |_| owner(1)), 1000);
 }
 
 #[test]
 fn server_with_many_successful_users_is_not_throttled() {
     let refusals = new_limiter(6, 0);
-    assert_eq!(allowed_of_1000(&refusals, &refusals.client_keys("192.0.2.1"), &[], owner), 1000);
+    assert_eq!(count_allowed(&refusals, &refusals.client_keys("192.0.2.1"), &[], owner), 1000);
 }
 
 #[test]
 fn own_logins_do_not_refund_guesses_at_others() {
     let by_address = new_limiter(6, 0);
     let address = by_address.client_keys("192.0.2.1");
-    assert_eq!(allowed_of_1000(&by_address, &address, &[owner(1)], |_| owner(2)), 7, "one refund per minute");
+    assert_eq!(count_allowed(&by_address, &address, &[owner(1)], |_| owner(2)), 7, "one refund per minute");
     for victim in [owner(1), name_key("user", &["alice"])] {
-        assert_eq!(allowed_of_1000(&new_limiter(0, 6), &[victim], &[owner(1)], |_| owner(2)), 6);
+        assert_eq!(count_allowed(&new_limiter(0, 6), &[victim], &[owner(1)], |_| owner(2)), 6);
     }
     let same_name_users = [owner(1), owner(2)];
-    assert_eq!(allowed_of_1000(&new_limiter(0, 6), &same_name_users, &same_name_users, |_| owner(2)), 6);
+    assert_eq!(count_allowed(&new_limiter(0, 6), &same_name_users, &same_name_users, |_| owner(2)), 6);
 }
 
 #[test]

@@ -54,7 +54,7 @@ impl ChunkedBody {
         let (sender, body) = Self::channel();
         // The thread waits only for this channel, so it ends whenever the task does.
         let (chunk_sender, mut pieces) = channel::<Bytes>(1);
-        let writing = spawn_blocking(move || {
+        let writer_task = spawn_blocking(move || {
             let mut writer = ChunkWriter { chunks: chunk_sender, buffer: Vec::with_capacity(CHUNK_BYTES) };
             write(&mut writer)?;
             writer.send_chunk()
@@ -66,7 +66,7 @@ impl ChunkedBody {
                     return;
                 }
             }
-            match writing.await {
+            match writer_task.await {
                 Ok(Ok(())) => sender.finish(),
                 Ok(Err(error)) => tracing::warn!(%error, "failed to write a list; the reply is truncated"),
                 Err(error) => tracing::error!(%error, "list writer task failed; the reply is truncated"),
@@ -79,8 +79,8 @@ impl ChunkedBody {
 
 impl ChunkSender {
     /// Sends a chunk, waiting for queue space. Returns false if the client has disconnected or timed out.
-    pub async fn send(&self, piece: impl Into<Bytes> + Send) -> bool {
-        matches!(timeout(SEND_TIMEOUT, self.chunks.send(piece.into())).await, Ok(Ok(())))
+    pub async fn send(&self, data: impl Into<Bytes> + Send) -> bool {
+        matches!(timeout(SEND_TIMEOUT, self.chunks.send(data.into())).await, Ok(Ok(())))
     }
 
     /// Marks the reply as complete.

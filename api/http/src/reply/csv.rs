@@ -3,7 +3,7 @@
 use std::io;
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
-use tessera_core::spreadsheet::{escape_formulas, escape_formulas_unquoted};
+use tessera_core::csv_injection::{escape_formulas, escape_formulas_unquoted};
 
 use super::{Reply, one_line};
 
@@ -25,7 +25,7 @@ pub fn escape_token_cell(text: &str) -> String {
 ///
 /// The header comes from the first row's field names, so an empty list yields an empty body. Escape user input with
 /// `escape_token_cell`.
-pub fn token_table<R>(is_long: bool, rows: R) -> Reply
+pub fn token_table<R>(should_stream: bool, rows: R) -> Reply
 where
     R: Iterator<Item = io::Result<Vec<(String, String)>>> + Send + 'static,
 {
@@ -42,7 +42,7 @@ where
         }
         Ok(())
     };
-    Reply::from_writer(HeaderValue::from_static("application/force-download"), is_long, write)
+    Reply::from_writer(HeaderValue::from_static("application/force-download"), should_stream, write)
         .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment; filename=linotp-tokendata.csv"))
 }
 

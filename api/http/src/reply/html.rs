@@ -9,20 +9,20 @@ use http::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, LOCATION, R
 use super::{PRODUCT, Reply, ReplyOutcome};
 
 /// The UI's Content Security Policy: same-origin styles, scripts and forms, and a single Trusted Types policy.
-const POLICY: HeaderValue = HeaderValue::from_static(
+const CSP: HeaderValue = HeaderValue::from_static(
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
      form-action 'self'; frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types part",
 );
-const OPENER: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
+const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
 const PERMISSIONS: HeaderName = HeaderName::from_static("permissions-policy");
 
 /// Wraps a UI page. The referrer policy is `same-origin` because with `no-referrer`, browsers submit forms with
 /// `Origin: null`.
 pub fn web_page(body: String) -> Reply {
     Reply::html(body)
-        .header(CONTENT_SECURITY_POLICY, POLICY)
+        .header(CONTENT_SECURITY_POLICY, CSP)
         .header(REFERRER_POLICY, HeaderValue::from_static("same-origin"))
-        .header(OPENER, HeaderValue::from_static("same-origin"))
+        .header(OPENER_POLICY, HeaderValue::from_static("same-origin"))
         .header(PERMISSIONS, HeaderValue::from_static("camera=(), microphone=(), geolocation=()"))
         .header(VARY, HeaderValue::from_static("Cookie, Accept-Language"))
 }

@@ -12,7 +12,7 @@ use qrcode::{EcLevel, QrCode};
 use super::{Reply, escape};
 
 /// Pixels per module.
-const MODULE: usize = 10;
+const MODULE_PIXELS: usize = 10;
 /// Quiet zone around the symbol, in modules.
 const QUIET_ZONE: usize = 4;
 
@@ -49,7 +49,7 @@ fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
         if *color != Color::Dark {
             continue;
         }
-        for pixel in (QUIET_ZONE + column) * MODULE..(QUIET_ZONE + column + 1) * MODULE {
+        for pixel in (QUIET_ZONE + column) * MODULE_PIXELS..(QUIET_ZONE + column + 1) * MODULE_PIXELS {
             if let Some(byte) = line.get_mut(pixel / 8) {
                 *byte &= !(0x80 >> (pixel % 8));
             }
@@ -62,12 +62,12 @@ fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
 pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
     let width = code.width();
-    let pixels = (width + 2 * QUIET_ZONE) * MODULE;
+    let pixels = (width + 2 * QUIET_ZONE) * MODULE_PIXELS;
     let colors = code.into_colors();
-    let blank = scan_line(None, pixels).repeat(QUIET_ZONE * MODULE);
+    let blank = scan_line(None, pixels).repeat(QUIET_ZONE * MODULE_PIXELS);
     let mut data = blank.clone();
     for row in colors.chunks(width) {
-        data.extend(scan_line(Some(row), pixels).repeat(MODULE));
+        data.extend(scan_line(Some(row), pixels).repeat(MODULE_PIXELS));
     }
     data.extend(blank);
     let side = u32::try_from(pixels).map_err(|_| TooLong)?;

@@ -1,18 +1,18 @@
 //! Audit log filters: free text, event type and date range. The audit page and `/audit/search` take the same
 //! parameters, so that the page can be exported.
 
-use tessera_api_http::describe::{Flag, OneOf, Param, Text, optional};
+use tessera_api_http::endpoint_doc::{Flag, OneOf, Param, Text, optional};
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::audit::CHALLENGE_CREATED;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::decision::Refusal;
 use tessera_core::time::{DateTime, UnixMillis};
-use tessera_core::zone::{WallTime, Zone};
+use tessera_core::time_zone::{WallTime, Zone};
 use tessera_node::Node;
 
 use super::labels::{actions_matching, reasons_matching};
 use super::patterns;
-use super::search::{EventFilter, Search, TimeFilter};
+use super::search_form::{EventFilter, Search, TimeFilter};
 
 const DAY: u64 = 86_400;
 
@@ -127,7 +127,7 @@ fn filter(search: &Search) -> Filter {
         }
         EventFilter::Changes => {
             all.push(succeeded(true));
-            all.push(Filter::except(Filter::is(Column::Administrator, vec![Pattern::exactly("")])));
+            all.push(Filter::except(Filter::matching(Column::Administrator, vec![Pattern::exactly("")])));
             all.push(Filter::except(Filter::Any(vec![
                 globs(Column::Action, &READ_ONLY_ACTIONS),
                 globs(Column::Action, &SIGN_IN),
@@ -151,7 +151,7 @@ fn filter(search: &Search) -> Filter {
 /// Matches rows that contain `text` in a searchable column or in their UI label.
 fn free_text(text: &str) -> Filter {
     let anywhere = |column, text: &str| {
-        Filter::is(column, patterns(column, text, |text| Pattern::glob(&format!("*{text}*"))))
+        Filter::matching(column, patterns(column, text, |text| Pattern::glob(&format!("*{text}*"))))
     };
     let columns = [
         Column::User,
@@ -172,11 +172,11 @@ fn free_text(text: &str) -> Filter {
 }
 
 fn succeeded(success: bool) -> Filter {
-    Filter::is(Column::Success, vec![Pattern::exactly(if success { "1" } else { "0" })])
+    Filter::matching(Column::Success, vec![Pattern::exactly(if success { "1" } else { "0" })])
 }
 
 fn globs(column: Column, texts: &[impl AsRef<str>]) -> Filter {
-    Filter::is(column, texts.iter().map(|text| Pattern::glob(text.as_ref())).collect())
+    Filter::matching(column, texts.iter().map(|text| Pattern::glob(text.as_ref())).collect())
 }
 
 fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {

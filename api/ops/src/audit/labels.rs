@@ -239,15 +239,16 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
 /// Returns glob patterns for the actions whose label matches `text` in either language.
 #[must_use]
 pub fn actions_matching(text: &str) -> Vec<String> {
-    let matching =
-        ACTIONS.iter().filter(|(_, english, german)| starts_word(text, english) || starts_word(text, german));
+    let matching = ACTIONS
+        .iter()
+        .filter(|(_, english, german)| matches_word_start(text, english) || matches_word_start(text, german));
     matching.map(|(path, ..)| (*path).to_owned()).collect()
 }
 
 /// Returns glob patterns for the failure reasons whose label matches `text` in either language.
 #[must_use]
 pub fn reasons_matching(text: &str) -> Vec<String> {
-    let matches = |language, reason| starts_word(text, reason_label(language, reason));
+    let matches = |language, reason| matches_word_start(text, reason_label(language, reason));
     FailureReason::ALL
         .iter()
         .filter(|reason| matches(Language::English, **reason) || matches(Language::German, **reason))
@@ -256,7 +257,7 @@ pub fn reasons_matching(text: &str) -> Vec<String> {
 }
 
 /// Returns true if `text` occurs at the start of a word in `label`.
-fn starts_word(text: &str, label: &str) -> bool {
+fn matches_word_start(text: &str, label: &str) -> bool {
     let (text, label) = (text.trim().to_lowercase(), label.to_lowercase());
     text.chars().count() >= QUERY_CHARS_MIN
         && (label.starts_with(&text)

@@ -78,7 +78,7 @@ pub(crate) fn safe_default(language: Language, setting: SafeDefault) -> Descript
 }
 
 /// Returns the object type, the names, and a list of the administrators for use in a message.
-fn affected(language: Language, administrators: &Administrators) -> (Object, Vec<String>, String) {
+fn affected_admins(language: Language, administrators: &Administrators) -> (Object, Vec<String>, String) {
     match administrators {
         Administrators::Local(logins) => (Object::Administrator, names(logins), names(logins).join(", ")),
         Administrators::InResolver { resolver, count } => (
@@ -94,7 +94,7 @@ pub(crate) fn mfa_missing(
     administrators: &Administrators,
     new_policy: &PolicyName,
 ) -> Description {
-    let (object, names, listed) = affected(language, administrators);
+    let (object, names, listed) = affected_admins(language, administrators);
     let message = say!(
         language,
         "Administrators can sign in with their password alone, because no policy always requires a second factor: {listed}.",
@@ -116,7 +116,7 @@ pub(crate) fn mfa_overridden(
     administrators: &Administrators,
     policy: &PolicyName,
 ) -> Description {
-    let (_, _, listed) = affected(language, administrators);
+    let (_, _, listed) = affected_admins(language, administrators);
     Description {
         object: Object::Policy,
         names: names(&[policy]),
@@ -134,8 +134,8 @@ pub(crate) fn mfa_overridden(
     }
 }
 
-pub(crate) fn without_token(language: Language, administrators: &Administrators) -> Description {
-    let (object, names, listed) = affected(language, administrators);
+pub(crate) fn admins_without_token(language: Language, administrators: &Administrators) -> Description {
+    let (object, names, listed) = affected_admins(language, administrators);
     let message = say!(
         language,
         "Administrators have no usable token as a second factor: {listed}.",
@@ -167,7 +167,7 @@ pub(crate) fn without_token(language: Language, administrators: &Administrators)
     Description { object, names, message, fix, command }
 }
 
-pub(crate) fn unchecked(language: Language, resolver: &ResolverName) -> Description {
+pub(crate) fn unchecked_resolver(language: Language, resolver: &ResolverName) -> Description {
     Description {
         object: Object::Resolver,
         names: names(&[resolver]),

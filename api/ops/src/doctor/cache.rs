@@ -16,7 +16,7 @@ use super::count_serious;
 
 /// The checks read all tokens and ask all nodes, so pages repeat them only this often, or when the configuration has
 /// changed.
-const AGE_MAX: Duration = Duration::from_secs(60);
+const CACHE_TTL: Duration = Duration::from_secs(60);
 /// How long a page waits for the checks before it shows the previous number.
 const WAIT_MAX: Duration = Duration::from_millis(250);
 
@@ -39,7 +39,7 @@ impl DoctorCache {
     }
 
     /// Returns the number of serious findings, for a caller who may read the configuration.
-    pub async fn serious(&self, call: &Call) -> usize {
+    pub async fn serious_count(&self, call: &Call) -> usize {
         let node = &call.shared.node;
         if self.start_if_due(node.configuration().revision) {
             let (cache, node, caller) = (self.clone(), node.clone(), call.caller.clone());
@@ -58,7 +58,7 @@ impl DoctorCache {
 
     fn start_if_due(&self, revision: Revision) -> bool {
         let mut last = self.last();
-        let is_due = last.started.is_none_or(|(at, seen)| seen != revision || at.elapsed() > AGE_MAX);
+        let is_due = last.started.is_none_or(|(at, seen)| seen != revision || at.elapsed() > CACHE_TTL);
         if is_due {
             last.started = Some((Instant::now(), revision));
         }

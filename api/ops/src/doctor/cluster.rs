@@ -98,7 +98,7 @@ pub(crate) fn backup(language: Language, last: Option<UnixMillis>) -> Descriptio
     Description { object: Object::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command }
 }
 
-pub(crate) fn no_spare(language: Language, voters: usize, unreachable: &[u64]) -> Description {
+pub(crate) fn no_spare_voter(language: Language, voters: usize, unreachable: &[u64]) -> Description {
     if !unreachable.is_empty() {
         let (reachable, listed) =
             (voters.saturating_sub(unreachable.len()), node_list(language, unreachable));
@@ -108,7 +108,7 @@ pub(crate) fn no_spare(language: Language, voters: usize, unreachable: &[u64]) -
             "{reachable} von {voters} stimmberechtigten Knoten sind erreichbar, das Quorum hat also keine Reserve. \
              Nicht erreichbar: {listed}."
         );
-        return node_finding(unreachable, message, restart(language));
+        return node_finding(unreachable, message, restart_advice(language));
     }
     let message = say!(
         language,
@@ -130,10 +130,10 @@ pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
         "Failed to reach {listed}; the certificates there were not checked.",
         "Keine Antwort von {listed}; die Zertifikate wurden dort nicht geprüft."
     );
-    node_finding(nodes, message, restart(language))
+    node_finding(nodes, message, restart_advice(language))
 }
 
-const fn restart(language: Language) -> &'static str {
+const fn restart_advice(language: Language) -> &'static str {
     language.say(
         "Restart or replace each unreachable node.",
         "Starten Sie die nicht erreichbaren Knoten neu oder ersetzen Sie sie.",

@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::audit::ReportRowV1;
-use tessera_core::decide::reports::count::TokenStatus;
+use tessera_core::decide::reports::token_counts::TokenStatus;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::access::{DELETE_BEFORE, PERIOD};
 use tessera_core::time::UnixMillis;
@@ -208,8 +208,8 @@ mod tests {
     #[test]
     fn empty_period_uses_the_previous_count() {
         let period = Steps::new(day_of(10), day_of(12));
-        let nothing = trend_of(period, &[]);
-        assert_eq!((nothing.steps, nothing.highest), (vec![None, None], None));
+        let empty = trend_of(period, &[]);
+        assert_eq!((empty.steps, empty.highest), (vec![None, None], None));
         let quiet = trend_of(period, &[(1, 4)]);
         assert_eq!((quiet.steps, quiet.highest), (vec![Some(4), Some(4)], Some((4, None))));
     }

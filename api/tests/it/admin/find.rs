@@ -13,8 +13,8 @@ pub(crate) async fn tokens_are_found_by_an_otp(server: &Server) {
         json!({"success": true, "serial": "H1", "user_login": "alice",
                "user_resolver": "useridresolver.PasswdIdResolver.IdResolver.pwres"})
     );
-    let nothing = json!({"success": true, "serial": "", "user_login": "", "user_resolver": ""});
-    assert_eq!(admin.get(&format!("{path}&assigned=0")).await.value(), nothing);
+    let no_match = json!({"success": true, "serial": "", "user_login": "", "user_resolver": ""});
+    assert_eq!(admin.get(&format!("{path}&assigned=0")).await.value(), no_match);
     assert_eq!(admin.get("/admin/getSerialByOtp").await.error().0, 905);
     admin.enroll("H2", "").await;
     assert_eq!(admin.get(&path).await.error().0, 1200);

@@ -30,8 +30,8 @@ pub(crate) async fn tokens_are_disabled_and_enabled(server: &Server) {
     let none = admin.post("/admin/disable", "serial=NOPE").await;
     assert_eq!(none.value(), 0);
     assert!(none.json()["detail"]["message"].is_string());
-    let nothing = admin.post("/admin/disable", "").await;
-    assert_eq!((nothing.value(), nothing.json().get("detail")), (json!(0), None));
+    let no_params = admin.post("/admin/disable", "").await;
+    assert_eq!((no_params.value(), no_params.json().get("detail")), (json!(0), None));
 }
 
 pub(crate) async fn tokens_are_assigned_and_unassigned(server: &Server) {
@@ -47,8 +47,8 @@ pub(crate) async fn tokens_are_assigned_and_unassigned(server: &Server) {
     assert_eq!((code, id), (1102, 0));
     let (code, _, id) = admin.post("/admin/assign", "serial=H1&user=nobody").await.error();
     assert_eq!((code, id), (1112, 0));
-    let nothing = admin.post("/admin/assign", "user=alice").await;
-    assert_eq!((nothing.value(), &nothing.json()["id"]), (json!(true), &json!(0)));
+    let no_serial = admin.post("/admin/assign", "user=alice").await;
+    assert_eq!((no_serial.value(), &no_serial.json()["id"]), (json!(true), &json!(0)));
     assert_eq!(admin.post("/admin/unassign", "").await.error().0, 905);
     assert_eq!(admin.post("/admin/unassign", "serial=NOPE").await.error().0, 1102);
     assert_eq!(admin.post("/admin/unassign", "serial=H1").await.value(), true);

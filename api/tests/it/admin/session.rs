@@ -130,7 +130,7 @@ async fn a_logout_ends_every_renewal_of_the_session() {
         let first = server.admin().await;
         let answer = first.get("/admin/show").await;
         let token = answer.cookie("access_token_cookie").unwrap();
-        let renewed = first.with(token, answer.cookie("csrf_access_token").unwrap());
+        let renewed = first.with_cookies(token, answer.cookie("csrf_access_token").unwrap());
         assert_eq!(renewed.get("/admin/show").await.status, StatusCode::OK);
         let (logged_out, other_copy) = if ends_the_copy { (&renewed, &first) } else { (&first, &renewed) };
         assert_eq!(logged_out.get("/admin/logout").await.value(), true);
@@ -154,7 +154,7 @@ pub(super) async fn with_settings_and_administrators(
     settings: ApiSettings,
     lines: &str,
 ) -> (Server, PathBuf) {
-    let settings = ApiSettings { membership_age: Duration::ZERO, ..settings };
+    let settings = ApiSettings { revalidation_ttl: Duration::ZERO, ..settings };
     let server = Server::with(settings).await;
     let file = server.dir.path().join("administrators");
     std::fs::write(&file, lines).unwrap();
@@ -201,11 +201,11 @@ async fn password_change_ends_a_session_from_an_older_version() {
     let (server, file) = with_file_administrators(&eve(HASHES[0])).await;
     let session = server.login("eve", "geheim").await;
     assert_eq!(session.get("/admin/show").await.cookie("access_token_cookie"), None);
-    let old = session.with(without_credential(&server, &session.token), session.csrf.clone());
+    let old = session.with_cookies(without_credential(&server, &session.token), session.csrf.clone());
     let answer = old.get("/admin/show").await;
     let cookie = |name: &str| answer.cookie(name).unwrap();
     assert_eq!(cookie("csrf_access_token"), session.csrf, "open pages keep their CSRF token");
-    let session = old.with(cookie("access_token_cookie"), cookie("csrf_access_token"));
+    let session = old.with_cookies(cookie("access_token_cookie"), cookie("csrf_access_token"));
     let answer = session.post("/admin/show", "").await;
     assert_eq!((answer.status, answer.cookie("access_token_cookie")), (StatusCode::OK, None));
     std::fs::write(&file, eve(HASHES[1])).unwrap();

@@ -14,7 +14,7 @@ use super::session::{
 use crate::server::{Admin, Server, wait_until};
 
 /// Starts a server whose format level supports sign-out, with the administrator eve from a passwd file.
-async fn with_eve(settings: ApiSettings) -> Server {
+async fn start_server(settings: ApiSettings) -> Server {
     let (server, _) =
         with_settings_and_administrators(settings, &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
     let level = || server.node.store().view().record(&Key::FormatLevel).map(|slot| slot.record);
@@ -26,7 +26,7 @@ async fn with_eve(settings: ApiSettings) -> Server {
     server
 }
 
-async fn is_open(session: &Admin<'_>) -> bool {
+async fn is_active(session: &Admin<'_>) -> bool {
     session.get("/admin/show").await.status == StatusCode::OK
 }
 
@@ -38,9 +38,9 @@ fn to_legacy_claims(claims: &mut Value) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn endsessions_revokes_old_and_new_cookies_and_privacyidea_tokens() {
-    let server = with_eve(ApiSettings { serves_privacyidea: true, ..ApiSettings::default() }).await;
+    let server = start_server(ApiSettings { serves_privacyidea: true, ..ApiSettings::default() }).await;
     let (admin, eve) = (server.admin().await, server.login("eve", "geheim").await);
-    let old = eve.with(with_modified_claims(&server, &eve.token, to_legacy_claims), eve.csrf.clone());
+    let old = eve.with_cookies(with_modified_claims(&server, &eve.token, to_legacy_claims), eve.csrf.clone());
     let privacyidea_auth = server.post("/privacyidea/auth", "username=eve&password=geheim").await.value();
     let list = || {
         let request = Request::get("/privacyidea/token/?user=eve&realm=linotp_admins");
@@ -51,7 +51,7 @@ async fn endsessions_revokes_old_and_new_cookies_and_privacyidea_tokens() {
                 .unwrap(),
         )
     };
-    assert!(is_open(&eve).await && is_open(&old).await);
+    assert!(is_active(&eve).await && is_active(&old).await);
     assert_eq!(list().await.status, StatusCode::OK);
 
     let ended = admin.post("/admin/endsessions", "user=eve&realm=linotp_admins").await.value();
@@ -59,18 +59,18 @@ async fn endsessions_revokes_old_and_new_cookies_and_privacyidea_tokens() {
     assert_unauthenticated(&eve.get("/admin/show").await);
     assert_unauthenticated(&old.get("/admin/show").await);
     assert_eq!(list().await.status, StatusCode::UNAUTHORIZED);
-    assert!(is_open(&admin).await && is_open(&server.login("eve", "geheim").await).await);
+    assert!(is_active(&admin).await && is_active(&server.login("eve", "geheim").await).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn removing_own_token_ends_other_sessions() {
-    let server = with_eve(ApiSettings::default()).await;
+    let server = start_server(ApiSettings::default()).await;
     let (own, other) = (server.admin().await, server.admin().await);
     own.enroll("A1", "user=admin&realm=linotp_admins").await;
-    assert!(is_open(&other).await);
+    assert!(is_active(&other).await);
     assert_eq!(own.post("/admin/remove", "serial=A1").await.value(), 1);
     assert_unauthenticated(&other.get("/admin/show").await);
-    assert!(is_open(&own).await);
+    assert!(is_active(&own).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -87,7 +87,7 @@ async fn a_session_ends_twelve_hours_after_the_sign_in() {
                     claims["iat"] = json!(began);
                 }
             });
-            let answer = admin.with(token, admin.csrf.clone()).get("/admin/show").await;
+            let answer = admin.with_cookies(token, admin.csrf.clone()).get("/admin/show").await;
             assert_eq!(answer.status == StatusCode::OK, is_valid, "{hours} {is_released}");
             if is_valid {
                 let renewed = answer.cookie("access_token_cookie").unwrap();

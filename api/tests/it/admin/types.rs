@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::server::{OTPS, SEED, Server};
 
-fn members(detail: &Value) -> Vec<&str> {
+fn field_names(detail: &Value) -> Vec<&str> {
     let mut names: Vec<&str> = detail.as_object().unwrap().keys().map(String::as_str).collect();
     names.sort_unstable();
     names
@@ -29,7 +29,7 @@ pub(crate) async fn enrollment_detail_depends_on_the_type(server: &Server) {
         let answer = admin.post("/admin/init", &form).await;
         assert_eq!(answer.value(), true, "{form}");
         let detail = &answer.json()["detail"];
-        assert_eq!(members(detail), expected, "{form}");
+        assert_eq!(field_names(detail), expected, "{form}");
     }
     let pw = admin.post("/admin/init", "type=pw&otpkey=geheim").await.json();
     assert_eq!(pw["detail"]["otpkey"]["value"], "seed://geheim", "shown once");

@@ -45,7 +45,7 @@ pub(crate) async fn list(server: &Server) {
     assert_eq!(admin.post("/api/v2/tokens/", "").await.status, 405);
 }
 
-pub(crate) async fn one(server: &Server) {
+pub(crate) async fn get_by_serial(server: &Server) {
     let admin = tokens(server).await;
     let token = admin.get("/api/v2/tokens/H1").await.value();
     assert_eq!(
@@ -77,7 +77,7 @@ pub(crate) async fn one(server: &Server) {
 }
 
 /// A realm that administrators may not see gives 403; a token they may not see looks like an unknown one.
-pub(crate) async fn rights(server: &Server) {
+pub(crate) async fn permissions_are_enforced(server: &Server) {
     let admin = tokens(server).await;
     let other = "realm=other&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres";
     admin.post("/system/setRealm", other).await.value();

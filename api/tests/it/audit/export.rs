@@ -5,8 +5,8 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use tessera_core::audit::HistoryRow;
-use tessera_core::audit::seal::SealV1;
-use tessera_node::audit::seal::PublicKey;
+use tessera_core::audit::signature::SealV1;
+use tessera_node::audit::signing::PublicKey;
 use tessera_node::audit::{ExportVerifier, ExportVerifyError};
 use tessera_node::store::HistoryHead;
 

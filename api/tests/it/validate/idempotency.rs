@@ -53,7 +53,7 @@ async fn invalid_key_is_an_http_error_not_a_rejection() {
 }
 
 /// Accepts a message at the SMS gateway and returns the connection without replying.
-async fn message(gateway: &TcpListener) -> TcpStream {
+async fn accept_sms(gateway: &TcpListener) -> TcpStream {
     let (mut stream, _) = gateway.accept().await.unwrap();
     let mut request = Vec::new();
     while !request.windows(5).any(|part| part == b"&sms=") {
@@ -78,7 +78,7 @@ async fn both_attempts_get_the_sms_outcome() {
     for (reply_body, is_issued) in [("NO", false), ("OK", true)] {
         let attempt = || send(&server, "/validate/check", reply_body, "user=alice&pass=mypin");
         let (first, again) = tokio::join!(attempt(), async {
-            let mut stream = message(&gateway).await;
+            let mut stream = accept_sms(&gateway).await;
             let answer =
                 format!("HTTP/1.1 200 OK\r\ncontent-length: 2\r\nconnection: close\r\n\r\n{reply_body}");
             let (again, sent) = tokio::join!(attempt(), stream.write_all(answer.as_bytes()));

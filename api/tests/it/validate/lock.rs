@@ -12,7 +12,7 @@ async fn log_in(server: &Server, otp: &str) -> Value {
 }
 
 /// Sends ten wrong OTPs, rotating through the nodes.
-async fn guess(cluster: &TestCluster) {
+async fn send_wrong_otps(cluster: &TestCluster) {
     for server in cluster.servers.iter().cycle().take(10) {
         assert_eq!(log_in(server, "000000").await, false);
     }
@@ -38,7 +38,7 @@ async fn three_nodes_agree_on_lock_expiry() {
     admin.enroll("H1", "user=alice&pin=mypin").await;
 
     // In a new cluster, locks expire after 15 minutes.
-    guess(&cluster).await;
+    send_wrong_otps(&cluster).await;
     let seen = lock_states(&cluster, &admin).await;
     assert!(seen[0].0.as_str().is_some_and(|end| end.ends_with(" GMT")), "{seen:?}");
     assert!(seen.iter().all(|one| *one == seen[0]) && seen[0].1 == 10, "{seen:?}");
@@ -54,7 +54,7 @@ async fn three_nodes_agree_on_lock_expiry() {
 
     let policy = "name=soon&scope=authentication&action=lock_ends%3D1s&realm=*&user=*";
     assert_eq!(admin.post("/system/setPolicy", policy).await.status, 200);
-    guess(&cluster).await;
+    send_wrong_otps(&cluster).await;
     let begin = Instant::now();
     let mut nodes = cluster.servers.iter().cycle();
     // While locked, the correct OTP is rejected but not consumed.

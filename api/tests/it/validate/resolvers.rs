@@ -10,7 +10,7 @@ use crate::clock::StoppedClock;
 use crate::server::{Admin, OTPS, Server};
 
 /// Returns the form that creates an LDAP resolver on this port.
-fn ldap(port: u16) -> String {
+fn ldap_form(port: u16) -> String {
     format!(
         "name=dead&type=ldapresolver&LDAPURI=ldap://127.0.0.1:{port}&LDAPBASE=dc%3Dx&BINDDN=&BINDPW=&\
          LOGINNAMEATTRIBUTE=uid&LDAPFILTER=(uid%3D%25s)&LDAPSEARCHFILTER=(uid%3D*)&EnforceTLS=False&\
@@ -47,7 +47,7 @@ async fn dead_resolver_does_not_block_other_logins() {
     let admin = server.admin_with_realm().await;
     let unresponsive = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = unresponsive.local_addr().unwrap().port();
-    assert_eq!(admin.post("/system/setResolver", &ldap(port)).await.value(), true);
+    assert_eq!(admin.post("/system/setResolver", &ldap_form(port)).await.value(), true);
     let dead = "useridresolver.LDAPIdResolver.IdResolver.dead";
     let files = "useridresolver.PasswdIdResolver.IdResolver.pwres";
     for (realm, resolvers) in [("slow", dead.to_owned()), ("both", format!("{dead},{files}"))] {
@@ -102,7 +102,7 @@ async fn login_succeeds_when_several_resolvers_fail() {
     let unresponsive = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [first, second, database] =
         unresponsive.each_ref().map(|listener| listener.local_addr().unwrap().port());
-    for form in [ldap(first), ldap(second).replace("name=dead", "name=gone")] {
+    for form in [ldap_form(first), ldap_form(second).replace("name=dead", "name=gone")] {
         assert_eq!(admin.post("/system/setResolver", &form).await.value(), true);
     }
     let files = "useridresolver.PasswdIdResolver.IdResolver.pwres";

@@ -1,5 +1,5 @@
 //! `/manage/audit`: the audit log.
 
-pub(crate) mod events;
 pub(crate) mod handler;
+pub(crate) mod recent_events;
 pub mod view;

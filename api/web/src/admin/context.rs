@@ -6,14 +6,14 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{Reply, see_other, web_page};
 use tessera_api_ops::doctor::cache::DoctorCache;
-use tessera_core::decide::admins::permissions::AdminView;
+use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 
 use super::flash;
-use super::health::HealthCache;
+use super::health_cache::HealthCache;
 use crate::components::{Timestamp, Tone};
 use crate::layout::{AdminLayout, Health, Notice, Section};
 use crate::local_time;
@@ -40,7 +40,7 @@ impl AdminContext {
             false => None,
         };
         let serious_findings = match rights.has_anywhere("system/read") {
-            true => call.shared.extension::<DoctorCache>().serious(call).await,
+            true => call.shared.extension::<DoctorCache>().serious_count(call).await,
             false => 0,
         };
         Ok(Self {
@@ -72,7 +72,7 @@ impl AdminContext {
     }
 
     fn visible_sections(&self) -> Vec<Section> {
-        let needed = |section: &Section| match section {
+        let required_right = |section: &Section| match section {
             Section::Tokens => "admin/show",
             Section::Users => "admin/userlist",
             Section::Audit => "audit/view",
@@ -80,7 +80,7 @@ impl AdminContext {
             Section::Cluster => "cluster/read",
         };
         let all = Section::PRIMARY.into_iter().chain(Section::CONFIGURATION);
-        all.filter(|section| self.may(needed(section))).collect()
+        all.filter(|section| self.may(required_right(section))).collect()
     }
 
     pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
@@ -116,12 +116,12 @@ impl AdminContext {
 
     /// Returns the user realms in which the administrator has at least one permission.
     pub(crate) fn realms(&self) -> impl Iterator<Item = &RealmName> {
-        let all = self.rights.in_realm.iter();
+        let all = self.rights.by_realm.iter();
         all.filter(|(name, rights)| name.as_str() != ADMIN_REALM && !rights.is_empty()).map(|(name, _)| name)
     }
 
     pub(crate) fn may_enroll(&self) -> bool {
-        let mut all = self.rights.in_realm.values().flatten().chain(&self.rights.any_realm);
+        let mut all = self.rights.by_realm.values().flatten().chain(&self.rights.any_realm);
         all.any(|right| right.starts_with("admin/init"))
     }
 

@@ -1,7 +1,7 @@
 //! `/manage/policies`: the policy list and editor.
 
 pub(crate) mod action_labels;
-mod conditions;
+mod condition_labels;
 mod convert;
 mod draft;
 mod dry_run;

@@ -1,7 +1,7 @@
 //! `/manage/messages`: message providers.
 
-mod config;
 mod fields;
 mod form;
+mod form_mapping;
 pub(crate) mod handler;
 mod view;

@@ -1,11 +1,11 @@
 //! `/manage/stores`: resolvers.
 
 mod detail;
-mod diagnosis;
 pub(crate) mod edit;
+mod error_advice;
 pub(crate) mod fields;
 pub(crate) mod handler;
-mod import;
-mod placement;
+mod realm_assignment;
 mod test_result;
+mod user_import;
 pub(crate) mod view;

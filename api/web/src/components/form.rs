@@ -1,7 +1,7 @@
 //! Forms and form controls.
 
 use maud::{Markup, Render, html};
-pub(crate) use tessera_api_http::page::url_encode;
+pub(crate) use tessera_api_http::page_request::url_encode;
 
 use super::Icon;
 

@@ -43,14 +43,14 @@ fn date(language: Language, month: u8, day: u8) -> String {
 }
 
 impl Timestamp {
-    fn clock(&self) -> String {
+    fn time_of_day(&self) -> String {
         format!("{:02}:{:02}", self.hour, self.minute)
     }
 
     /// Renders the time for today, and the date otherwise.
     pub(crate) fn short(&self, language: Language) -> Markup {
         let text = match self.day {
-            Day::Today => self.clock(),
+            Day::Today => self.time_of_day(),
             Day::Yesterday => language.say("yesterday", "gestern").to_owned(),
             Day::ThisYear { month, day } => date(language, month, day),
             Day::Other { year, month, day } => format!("{} {year}", date(language, month, day)),
@@ -60,7 +60,7 @@ impl Timestamp {
 
     /// Renders the time, preceded by the date unless it is today.
     pub(crate) fn long(&self, language: Language) -> Markup {
-        let clock = self.clock();
+        let clock = self.time_of_day();
         let text = match self.day {
             Day::Today => clock,
             Day::Yesterday => say!(language, "Yesterday {clock}", "Gestern {clock}"),

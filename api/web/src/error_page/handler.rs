@@ -2,18 +2,19 @@
 
 use http::StatusCode;
 use tessera_api_http::error::{self, GENERIC_CODE};
-use tessera_api_http::page::{ErrorPages, PageRequest};
+use tessera_api_http::page_request::{ErrorPages, PageRequest};
 use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
 use tessera_core::decision::Refusal;
 
 use super::view::{ErrorKind, ErrorPage};
 use crate::layout::MinimalLayout;
 
-pub const ERROR_PAGES: ErrorPages = ErrorPages { refused: refusal_page, failed: server_error_page };
+pub const ERROR_PAGES: ErrorPages =
+    ErrorPages { render_refusal: refusal_page, render_failure: server_error_page };
 
 pub(crate) fn refusal_page(page_request: &PageRequest, refusal: &Refusal) -> Reply {
     let (kind, status) = match refusal {
-        Refusal::NoSession => return page_request.to_login().outcome(ReplyOutcome::Refused),
+        Refusal::NoSession => return page_request.redirect_to_login().outcome(ReplyOutcome::Refused),
         Refusal::StaleFactor => return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused),
         Refusal::NotAllowed(_) if page_request.is_in_portal => (ErrorKind::NotOffered, StatusCode::FORBIDDEN),
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
@@ -68,7 +69,8 @@ fn page(page_request: &PageRequest, kind: ErrorKind, detail: &str, number: i32) 
     } else {
         page_request.home()
     };
-    let error = ErrorPage { kind, detail, number, request: &page_request.request_id, return_url: back };
+    let error =
+        ErrorPage { kind, detail, code: number, request_id: &page_request.request_id, return_url: back };
     let layout =
         MinimalLayout { language: page_request.language, site: "Tessera", home: page_request.home() };
     let (title, _) = error.title_and_text(page_request.language);

@@ -10,9 +10,9 @@ pub(crate) struct ErrorPage<'a> {
     pub(crate) kind: ErrorKind,
     pub(crate) detail: &'a str,
     /// The LinOTP error code, or 0 if there is none.
-    pub(crate) number: i32,
+    pub(crate) code: i32,
     /// The request ID, for searching the logs.
-    pub(crate) request: &'a str,
+    pub(crate) request_id: &'a str,
     pub(crate) return_url: &'a str,
 }
 
@@ -42,9 +42,9 @@ impl ErrorPage<'_> {
                 h1.hidden { (title) }
                 (note.banner())
                 @if !self.detail.is_empty() {
-                    p { (self.detail) @if self.number != 0 { " " span.code.soft { "ERR" (self.number) } } }
+                    p { (self.detail) @if self.code != 0 { " " span.code.soft { "ERR" (self.code) } } }
                 }
-                p.soft.small { (language.say("Request ID ", "Anfrage-ID ")) span.code { (self.request) } }
+                p.soft.small { (language.say("Request ID ", "Anfrage-ID ")) span.code { (self.request_id) } }
             }
         }
     }

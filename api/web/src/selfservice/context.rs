@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{Reply, see_other, web_page};
-use tessera_api_http::user_session::UserCookie;
+use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount};
 use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use tessera_core::decision::Refusal;

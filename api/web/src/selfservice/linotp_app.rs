@@ -23,14 +23,14 @@ pub(crate) async fn file(call: Call) -> Result<Reply, Failure> {
     let missing = || Ok(plain_page(StatusCode::NOT_FOUND, "The requested URL was not found."));
     let language = if call.caller.action.starts_with("selfservice/de/") { "de" } else { "en" };
     let name = Some(call.path_param("file")).filter(|name| name.contains('.')).unwrap_or("index.html");
-    let is_inside = name.split(['/', '\\']).all(|part| !part.is_empty() && !part.starts_with('.'));
-    let Some(directory) = call.shared.settings.selfservice_dir.as_ref().filter(|_| is_inside) else {
+    let is_safe_path = name.split(['/', '\\']).all(|part| !part.is_empty() && !part.starts_with('.'));
+    let Some(directory) = call.shared.settings.selfservice_dir.as_ref().filter(|_| is_safe_path) else {
         return missing();
     };
     let custom = directory.join("custom-assets");
-    let own =
+    let overrides =
         name.strip_prefix("assets/").map(|asset| [custom.join(language).join(asset), custom.join(asset)]);
-    for path in own.into_iter().flatten().chain([directory.join(language).join(name)]) {
+    for path in overrides.into_iter().flatten().chain([directory.join(language).join(name)]) {
         if let Ok(content) = tokio::fs::read(path).await {
             return Ok(Reply::new(HeaderValue::from_static(media_type(name)), content)
                 .header(CONTENT_SECURITY_POLICY, POLICY));

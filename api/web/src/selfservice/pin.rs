@@ -11,13 +11,13 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     let language = viewer.language;
     let length = match (rule.min_length, rule.max_length) {
         (0 | 1, None) => String::new(),
-        (0 | 1, Some(most)) => {
-            say!(language, " At most {most} characters.", " Höchstens {most} Zeichen.")
+        (0 | 1, Some(max)) => {
+            say!(language, " At most {max} characters.", " Höchstens {max} Zeichen.")
         }
-        (least, None) => say!(language, " At least {least} characters.", " Mindestens {least} Zeichen."),
-        (least, Some(most)) if least == most => say!(language, " {most} characters.", " {most} Zeichen."),
-        (least, Some(most)) => {
-            say!(language, " {least} to {most} characters.", " {least} bis {most} Zeichen.")
+        (min, None) => say!(language, " At least {min} characters.", " Mindestens {min} Zeichen."),
+        (min, Some(max)) if min == max => say!(language, " {max} characters.", " {max} Zeichen."),
+        (min, Some(max)) => {
+            say!(language, " {min} to {max} characters.", " {min} bis {max} Zeichen.")
         }
     };
     let name = |group| match group {
@@ -26,8 +26,9 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
         's' => viewer.say("symbols such as ! ? #", "Zeichen wie ! ? #"),
         _ => viewer.say("characters such as ä or -", "Zeichen wie ä oder -"),
     };
-    let joint = if rule.requires_all { viewer.say(" and ", " und ") } else { viewer.say(" or ", " oder ") };
-    let groups = rule.groups.chars().map(name).collect::<Vec<_>>().join(joint);
+    let conjunction =
+        if rule.requires_all { viewer.say(" and ", " und ") } else { viewer.say(" or ", " oder ") };
+    let groups = rule.groups.chars().map(name).collect::<Vec<_>>().join(conjunction);
     let contents = match rule.forbids_others {
         _ if groups.is_empty() => String::new(),
         true => say!(

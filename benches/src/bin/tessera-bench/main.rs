@@ -34,7 +34,7 @@ use tokio::time::Instant;
 use crate::args::{Args, Baseline};
 use crate::plan::Plan;
 use crate::report::Report;
-use crate::setup::Prepared;
+use crate::setup::TokenPool;
 use crate::stats::{GapMeter, Stats};
 use crate::worker::{Schedule, Worker};
 
@@ -104,7 +104,7 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
 async fn run_clients(
     args: &Args,
     targets: Arc<[http_client::Target]>,
-    Prepared { tokens, window, enrollment }: Prepared,
+    TokenPool { tokens, window, enrollment }: TokenPool,
     secret: &Secret,
 ) -> anyhow::Result<bool> {
     let members = match args.yardstick {

@@ -15,14 +15,14 @@ pub(crate) struct BenchToken {
     hotp: Hotp,
     next_counter: u64,
     /// The OTP for `next_counter` was sent, but the outcome is unknown.
-    unsettled: bool,
+    needs_resend: bool,
     /// A cache of the OTPs in the window, with the counter it was computed for.
     window: Option<(u64, Vec<u32>)>,
 }
 
 impl BenchToken {
     pub(crate) fn new(login: String, hotp: Hotp) -> Self {
-        Self { login, hotp, next_counter: 0, unsettled: false, window: None }
+        Self { login, hotp, next_counter: 0, needs_resend: false, window: None }
     }
 
     /// Returns true if this OTP happens to recur within the window, in which case the server correctly
@@ -80,7 +80,7 @@ pub(crate) enum Outcome {
 
 /// The statistics bucket for a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Count {
+pub(crate) enum StatsBucket {
     Good,
     Unexpected,
     Settled,
@@ -95,7 +95,7 @@ pub(crate) struct Plan {
     next_token: usize,
     position: u32,
     /// The last accepted token and OTP, available for a replay.
-    accepted: Option<(usize, String)>,
+    last_accepted: Option<(usize, String)>,
     random: u64,
 }
 
@@ -103,14 +103,14 @@ impl Plan {
     pub(crate) fn new(mode: Mode, tokens: Vec<BenchToken>, look_ahead: u64, seed: u64) -> Self {
         // Xorshift needs a non-zero state.
         let random = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
-        Self { mode, tokens, look_ahead, next_token: 0, position: 0, accepted: None, random }
+        Self { mode, tokens, look_ahead, next_token: 0, position: 0, last_accepted: None, random }
     }
 
     /// Returns the next request, or `None` if there are no tokens.
     pub(crate) fn next(&mut self) -> Option<Step> {
         let next_kind = self.next_kind();
         if next_kind == RequestKind::Replay
-            && let Some((token, otp)) = self.accepted.clone()
+            && let Some((token, otp)) = self.last_accepted.clone()
             && self.tokens.get(token).is_some_and(|token| !token.recurs_in_window(&otp, self.look_ahead))
         {
             return Some(Step { kind: RequestKind::Replay, token, otp });
@@ -120,7 +120,7 @@ impl Plan {
         let (random, look_ahead) = (self.random(), self.look_ahead);
         let token = self.tokens.get_mut(index)?;
         let (kind, number) = match next_kind {
-            _ if token.unsettled => (RequestKind::Resend, token.hotp.number(token.next_counter)),
+            _ if token.needs_resend => (RequestKind::Resend, token.hotp.number(token.next_counter)),
             RequestKind::Wrong => (RequestKind::Wrong, token.wrong_otp(random, look_ahead)),
             RequestKind::Fresh | RequestKind::Replay | RequestKind::Resend => {
                 (RequestKind::Fresh, token.hotp.number(token.next_counter))
@@ -133,7 +133,7 @@ impl Plan {
         match self.mode {
             Mode::Fresh => RequestKind::Fresh,
             Mode::Wrong => RequestKind::Wrong,
-            Mode::Replay if self.accepted.is_some() => RequestKind::Replay,
+            Mode::Replay if self.last_accepted.is_some() => RequestKind::Replay,
             Mode::Replay => RequestKind::Fresh,
             Mode::Mixed => {
                 self.position = self.position.wrapping_add(1) % 10;
@@ -147,34 +147,34 @@ impl Plan {
     }
 
     /// Records the outcome of a request and classifies it.
-    pub(crate) fn record(&mut self, step: &Step, outcome: Outcome) -> Count {
+    pub(crate) fn record(&mut self, step: &Step, outcome: Outcome) -> StatsBucket {
         let verdict = match outcome {
             Outcome::Verdict(verdict) => verdict,
-            Outcome::Unsent => return Count::Error,
+            Outcome::Unsent => return StatsBucket::Error,
             Outcome::Unknown => {
                 if let (RequestKind::Fresh, Some(token)) = (step.kind, self.tokens.get_mut(step.token)) {
-                    token.unsettled = true;
+                    token.needs_resend = true;
                 }
-                return Count::Error;
+                return StatsBucket::Error;
             }
         };
         match (step.kind, verdict) {
-            (RequestKind::Fresh, Verdict::Accepted) => self.mark_consumed(step, Count::Good),
+            (RequestKind::Fresh, Verdict::Accepted) => self.mark_consumed(step, StatsBucket::Good),
             (RequestKind::Fresh, Verdict::Refused | Verdict::Unreadable) => {
-                self.mark_consumed(step, Count::Unexpected);
+                self.mark_consumed(step, StatsBucket::Unexpected);
                 // The OTP was not accepted, so there is nothing to replay.
-                self.accepted = None;
-                Count::Unexpected
+                self.last_accepted = None;
+                StatsBucket::Unexpected
             }
             (RequestKind::Resend, Verdict::Accepted | Verdict::Refused) => {
-                self.mark_consumed(step, Count::Settled)
+                self.mark_consumed(step, StatsBucket::Settled)
             }
-            (RequestKind::Resend, Verdict::Unreadable) => Count::Unexpected,
-            (RequestKind::Wrong, Verdict::Refused) => Count::Good,
-            (RequestKind::Wrong, Verdict::Accepted | Verdict::Unreadable) => Count::Unexpected,
-            (RequestKind::Replay, Verdict::Refused) => self.replayed(Count::Good),
+            (RequestKind::Resend, Verdict::Unreadable) => StatsBucket::Unexpected,
+            (RequestKind::Wrong, Verdict::Refused) => StatsBucket::Good,
+            (RequestKind::Wrong, Verdict::Accepted | Verdict::Unreadable) => StatsBucket::Unexpected,
+            (RequestKind::Replay, Verdict::Refused) => self.finish_replay(StatsBucket::Good),
             (RequestKind::Replay, Verdict::Accepted | Verdict::Unreadable) => {
-                self.replayed(Count::Unexpected)
+                self.finish_replay(StatsBucket::Unexpected)
             }
         }
     }
@@ -184,17 +184,17 @@ impl Plan {
         self.tokens.get(step.token).map_or("", |token| token.login.as_str())
     }
 
-    fn mark_consumed(&mut self, step: &Step, count: Count) -> Count {
+    fn mark_consumed(&mut self, step: &Step, count: StatsBucket) -> StatsBucket {
         if let Some(token) = self.tokens.get_mut(step.token) {
             token.next_counter = token.next_counter.saturating_add(1);
-            token.unsettled = false;
+            token.needs_resend = false;
         }
-        self.accepted = Some((step.token, step.otp.clone()));
+        self.last_accepted = Some((step.token, step.otp.clone()));
         count
     }
 
-    fn replayed(&mut self, count: Count) -> Count {
-        self.accepted = None;
+    fn finish_replay(&mut self, count: StatsBucket) -> StatsBucket {
+        self.last_accepted = None;
         count
     }
 
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[track_caller]
-    fn check(plan: &mut Plan, kind: RequestKind, otp: &str, outcome: Outcome, count: Count) {
+    fn check(plan: &mut Plan, kind: RequestKind, otp: &str, outcome: Outcome, count: StatsBucket) {
         let step = plan.next().unwrap();
         assert_eq!((step.kind, step.otp.as_str()), (kind, otp));
         assert_eq!(plan.record(&step, outcome), count);
@@ -242,44 +242,44 @@ mod tests {
     #[test]
     fn fresh_otps_follow_the_counter_whatever_the_verdict() {
         let mut plan = plan(Mode::Fresh);
-        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, Count::Good);
-        check(&mut plan, RequestKind::Fresh, "287082", REFUSED, Count::Unexpected);
-        check(&mut plan, RequestKind::Fresh, "359152", UNREADABLE, Count::Unexpected);
-        check(&mut plan, RequestKind::Fresh, "969429", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "287082", REFUSED, StatsBucket::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "359152", UNREADABLE, StatsBucket::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "969429", ACCEPTED, StatsBucket::Good);
     }
 
     #[test]
     fn an_otp_that_was_not_sent_is_sent_again_and_must_be_accepted() {
         let mut plan = plan(Mode::Fresh);
-        check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unsent, Count::Error);
-        check(&mut plan, RequestKind::Fresh, "755224", REFUSED, Count::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unsent, StatsBucket::Error);
+        check(&mut plan, RequestKind::Fresh, "755224", REFUSED, StatsBucket::Unexpected);
     }
 
     #[test]
     fn an_otp_with_an_unknown_outcome_is_resent_and_either_verdict_is_accepted() {
         for verdict in [ACCEPTED, REFUSED] {
             let mut plan = plan(Mode::Fresh);
-            check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unknown, Count::Error);
-            check(&mut plan, RequestKind::Resend, "755224", Outcome::Unknown, Count::Error);
-            check(&mut plan, RequestKind::Resend, "755224", Outcome::Unsent, Count::Error);
-            check(&mut plan, RequestKind::Resend, "755224", verdict, Count::Settled);
-            check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, Count::Good);
+            check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unknown, StatsBucket::Error);
+            check(&mut plan, RequestKind::Resend, "755224", Outcome::Unknown, StatsBucket::Error);
+            check(&mut plan, RequestKind::Resend, "755224", Outcome::Unsent, StatsBucket::Error);
+            check(&mut plan, RequestKind::Resend, "755224", verdict, StatsBucket::Settled);
+            check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, StatsBucket::Good);
         }
     }
 
     #[test]
     fn every_accepted_otp_is_replayed_once_and_must_be_refused() {
         let mut plan = plan(Mode::Replay);
-        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, Count::Good);
-        check(&mut plan, RequestKind::Replay, "755224", REFUSED, Count::Good);
-        check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, Count::Good);
-        check(&mut plan, RequestKind::Replay, "287082", ACCEPTED, Count::Unexpected);
-        check(&mut plan, RequestKind::Fresh, "359152", Outcome::Unknown, Count::Error);
-        check(&mut plan, RequestKind::Resend, "359152", REFUSED, Count::Settled);
-        check(&mut plan, RequestKind::Replay, "359152", Outcome::Unknown, Count::Error);
-        check(&mut plan, RequestKind::Replay, "359152", REFUSED, Count::Good);
-        check(&mut plan, RequestKind::Fresh, "969429", REFUSED, Count::Unexpected);
-        check(&mut plan, RequestKind::Fresh, "338314", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Replay, "755224", REFUSED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Replay, "287082", ACCEPTED, StatsBucket::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "359152", Outcome::Unknown, StatsBucket::Error);
+        check(&mut plan, RequestKind::Resend, "359152", REFUSED, StatsBucket::Settled);
+        check(&mut plan, RequestKind::Replay, "359152", Outcome::Unknown, StatsBucket::Error);
+        check(&mut plan, RequestKind::Replay, "359152", REFUSED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "969429", REFUSED, StatsBucket::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "338314", ACCEPTED, StatsBucket::Good);
     }
 
     /// According to oathtool, counters 2386 and 2394 of this seed have the same OTP.
@@ -287,7 +287,7 @@ mod tests {
     fn an_otp_that_recurs_in_the_window_is_not_replayed() {
         let mut plan = plan(Mode::Replay);
         plan.tokens[0].next_counter = 2386;
-        check(&mut plan, RequestKind::Fresh, "709847", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "709847", ACCEPTED, StatsBucket::Good);
         assert_eq!(plan.next().unwrap().kind, RequestKind::Fresh);
     }
 
@@ -300,11 +300,11 @@ mod tests {
             let step = plan.next().unwrap();
             assert_eq!(step.kind, RequestKind::Wrong);
             assert!(!window.contains(&step.otp), "{}", step.otp);
-            assert_eq!(plan.record(&step, REFUSED), Count::Good);
+            assert_eq!(plan.record(&step, REFUSED), StatsBucket::Good);
         }
         let step = plan.next().unwrap();
-        assert_eq!(plan.record(&step, ACCEPTED), Count::Unexpected);
-        assert_eq!(plan.record(&step, UNREADABLE), Count::Unexpected);
+        assert_eq!(plan.record(&step, ACCEPTED), StatsBucket::Unexpected);
+        assert_eq!(plan.record(&step, UNREADABLE), StatsBucket::Unexpected);
     }
 
     /// The random candidate is itself in the window: 755224 is the OTP for counter 0.
@@ -322,7 +322,7 @@ mod tests {
         for _ in 0..100 {
             let step = plan.next().unwrap();
             let outcome = if step.kind == RequestKind::Fresh { ACCEPTED } else { REFUSED };
-            assert_eq!(plan.record(&step, outcome), Count::Good);
+            assert_eq!(plan.record(&step, outcome), StatsBucket::Good);
             kinds.push(step.kind);
         }
         let count = |kind| kinds.iter().filter(|found| **found == kind).count();

@@ -28,7 +28,7 @@ const CONCURRENT_ENROLLMENTS: usize = 8;
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The enrolled tokens for a run.
-pub(crate) struct Prepared {
+pub(crate) struct TokenPool {
     pub(crate) tokens: Vec<BenchToken>,
     /// The number of upcoming counters that a wrong OTP must not match.
     pub(crate) window: u64,
@@ -53,17 +53,17 @@ pub(crate) async fn connect(args: &Args, ca_pem: Option<&[u8]>) -> anyhow::Resul
 }
 
 /// Creates client-side tokens for a baseline server, which does not check OTPs.
-pub(crate) fn dummy_tokens(args: &Args) -> anyhow::Result<Prepared> {
+pub(crate) fn dummy_tokens(args: &Args) -> anyhow::Result<TokenPool> {
     let token =
         |index| Ok(BenchToken::new(login(index), Hotp::new(&[0; SEED_BYTES]).context("invalid seed")?));
     let tokens = (0..args.users).map(token).collect::<anyhow::Result<_>>()?;
-    Ok(Prepared { tokens, window: WINDOW_MIN, enrollment: Duration::ZERO })
+    Ok(TokenPool { tokens, window: WINDOW_MIN, enrollment: Duration::ZERO })
 }
 
 /// Creates users, resolver and realm, and enrolls one token per user.
 ///
 /// The fail counter limit is a default for new tokens, so it is raised only during enrollment.
-pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<Prepared> {
+pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<TokenPool> {
     let path = passwd_path(args);
     std::fs::write(&path, passwd_lines(args.users))
         .with_context(|| format!("failed to write {}", path.display()))?;
@@ -75,18 +75,19 @@ pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<Prep
     let window = client.config_entry(WINDOW_KEY).await.context("failed to read the configuration")?;
     let window = window.and_then(|text| text.trim().parse().ok()).unwrap_or(WINDOW_MIN);
 
-    let before = client.config_entry(FAIL_LIMIT_KEY).await.context("failed to read the configuration")?;
+    let previous_limit =
+        client.config_entry(FAIL_LIMIT_KEY).await.context("failed to read the configuration")?;
     client.set_config(FAIL_LIMIT_KEY, FAIL_LIMIT, None).await.context("failed to raise the fail limit")?;
     let started = Instant::now();
     let enrolled = enroll_all(args, client).await;
     let enrollment = started.elapsed();
-    let restored = match before {
+    let restored = match previous_limit {
         Some(limit) => client.set_config(FAIL_LIMIT_KEY, &limit, None).await,
         None => client.delete_config(FAIL_LIMIT_KEY).await,
     };
     let tokens = enrolled?;
     restored.with_context(|| format!("failed to restore {FAIL_LIMIT_KEY}"))?;
-    Ok(Prepared { tokens, window: window.clamp(WINDOW_MIN, WINDOW_MAX), enrollment })
+    Ok(TokenPool { tokens, window: window.clamp(WINDOW_MIN, WINDOW_MAX), enrollment })
 }
 
 /// Removes what [`prepare`] created.

@@ -100,7 +100,7 @@ pub(crate) struct GapMeter {
 
 impl GapMeter {
     /// Records a success at the given time.
-    pub(crate) fn success(&self, at: Duration) {
+    pub(crate) fn record_success(&self, at: Duration) {
         let at = microseconds(at);
         let before = self.last_us.fetch_max(at, Ordering::Relaxed);
         self.longest_us.fetch_max(at.saturating_sub(before), Ordering::Relaxed);
@@ -108,7 +108,7 @@ impl GapMeter {
 
     /// Returns the longest gap in a measurement that ended at `end`.
     pub(crate) fn finish(&self, end: Duration) -> Duration {
-        self.success(end);
+        self.record_success(end);
         Duration::from_micros(self.longest_us.load(Ordering::Relaxed))
     }
 }
@@ -134,7 +134,7 @@ mod tests {
             (vec![100, 300, 400], 600),
         ] {
             let gap = GapMeter::default();
-            successes.iter().for_each(|at| gap.success(ms(*at)));
+            successes.iter().for_each(|at| gap.record_success(ms(*at)));
             assert_eq!(gap.finish(ms(1000)), ms(expected), "{successes:?}");
         }
     }
@@ -142,7 +142,7 @@ mod tests {
     #[test]
     fn out_of_order_successes_do_not_create_a_gap() {
         let gap = GapMeter::default();
-        [300, 100, 200, 600, 500].iter().for_each(|at| gap.success(ms(*at)));
+        [300, 100, 200, 600, 500].iter().for_each(|at| gap.record_success(ms(*at)));
         assert_eq!(gap.finish(ms(700)), ms(300));
     }
 

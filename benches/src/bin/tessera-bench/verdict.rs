@@ -13,11 +13,11 @@ pub(crate) enum Verdict {
 
 #[derive(Deserialize)]
 struct Envelope {
-    result: ResultMember,
+    result: ResultBody,
 }
 
 #[derive(Deserialize)]
-struct ResultMember {
+struct ResultBody {
     status: bool,
     value: bool,
 }
@@ -25,8 +25,8 @@ struct ResultMember {
 /// Extracts the verdict from a response body.
 pub(crate) fn parse(body: &[u8]) -> Verdict {
     match serde_json::from_slice::<Envelope>(body) {
-        Ok(Envelope { result: ResultMember { status: true, value: true } }) => Verdict::Accepted,
-        Ok(Envelope { result: ResultMember { status: true, value: false } }) => Verdict::Refused,
+        Ok(Envelope { result: ResultBody { status: true, value: true } }) => Verdict::Accepted,
+        Ok(Envelope { result: ResultBody { status: true, value: false } }) => Verdict::Refused,
         Ok(_) | Err(_) => Verdict::Unreadable,
     }
 }

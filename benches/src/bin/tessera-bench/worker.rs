@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use crate::args::{Args, NodeSelection};
 use crate::etcd_client::Member;
 use crate::http_client::{Connection, Target};
-use crate::plan::{Count, Outcome, Plan, RequestKind, Step};
+use crate::plan::{Outcome, Plan, RequestKind, StatsBucket, Step};
 use crate::radius_client::RadiusSocket;
 use crate::setup::REALM;
 use crate::stats::{GapMeter, Stats};
@@ -80,7 +80,7 @@ impl Worker {
             }
             let Some(step) = self.plan.next() else { return Ok(stats) };
             let since = due.filter(|_| self.latency_from_due).unwrap_or(sent);
-            let node = self.node_of(&step);
+            let node = self.target_node(&step);
             let outcome = self.send(node, &step).await;
             self.record(&mut stats, schedule, (node, since), &step, outcome);
             self.choose_next(outcome);
@@ -93,7 +93,7 @@ impl Worker {
         }
     }
 
-    fn node_of(&self, step: &Step) -> usize {
+    fn target_node(&self, step: &Step) -> usize {
         let count = self.targets.len().max(1);
         // A replay must go to a different node, even if the client is pinned.
         let use_other_node = step.kind == RequestKind::Replay && self.spread == NodeSelection::Client;
@@ -139,32 +139,32 @@ impl Worker {
         let now = Instant::now();
         let count = self.plan.record(step, outcome);
         let measured = now >= schedule.start && now <= schedule.end;
-        let success = matches!(count, Count::Good | Count::Settled);
+        let success = matches!(count, StatsBucket::Good | StatsBucket::Settled);
         if measured && success {
-            self.gap.success(now.saturating_duration_since(schedule.start));
+            self.gap.record_success(now.saturating_duration_since(schedule.start));
         }
         match count {
-            Count::Good if measured => stats.add_good(node, now.saturating_duration_since(since)),
-            Count::Good if now > schedule.end => stats.late = stats.late.saturating_add(1),
-            Count::Settled if measured => stats.settled = stats.settled.saturating_add(1),
-            Count::Error if measured => stats.add_error(node),
-            Count::Unexpected => {
+            StatsBucket::Good if measured => stats.add_good(node, now.saturating_duration_since(since)),
+            StatsBucket::Good if now > schedule.end => stats.late = stats.late.saturating_add(1),
+            StatsBucket::Settled if measured => stats.settled = stats.settled.saturating_add(1),
+            StatsBucket::Error if measured => stats.add_error(node),
+            StatsBucket::Unexpected => {
                 let url = self.targets.get(node).map_or("", |target| target.url.as_str());
                 let login = self.plan.login(step);
                 stats.add_unexpected(|| format!("{:?} OTP of {login} at {url}: {outcome:?}", step.kind));
             }
-            Count::Good | Count::Settled | Count::Error => {}
+            StatsBucket::Good | StatsBucket::Settled | StatsBucket::Error => {}
         }
     }
 }
 
 /// Returns a client's request interval and initial offset, chosen to spread all clients' requests evenly.
 fn pace(index: usize, clients: usize, rate: u32) -> (Duration, Duration) {
-    let between = |requests: usize| {
+    let duration_for = |requests: usize| {
         let nanoseconds = u128::try_from(requests).unwrap_or(u128::MAX).saturating_mul(1_000_000_000);
         Duration::from_nanos(u64::try_from(nanoseconds / u128::from(rate.max(1))).unwrap_or(u64::MAX))
     };
-    (between(clients), between(index))
+    (duration_for(clients), duration_for(index))
 }
 
 #[cfg(test)]

@@ -108,7 +108,7 @@ impl Filters {
             true => login.clone(),
             false => format!("{login}@*"),
         });
-        let given = [
+        let filters = [
             ("user", self.owner.clone()),
             ("realm", self.realm.clone()),
             ("serial", self.serial.clone()),
@@ -118,8 +118,8 @@ impl Filters {
             ("timestamp", self.at.clone()),
             ("success", self.failed.then(|| "false".to_owned())),
         ];
-        let given = given.into_iter().filter_map(|(column, pattern)| Some((column.to_owned(), pattern?)));
-        given.chain(self.others.iter().cloned()).collect()
+        let filters = filters.into_iter().filter_map(|(column, pattern)| Some((column.to_owned(), pattern?)));
+        filters.chain(self.others.iter().cloned()).collect()
     }
 }
 
@@ -161,8 +161,8 @@ impl Search {
         } else {
             output::table_with_long_text(&SHORT_HEADER, rows.map(short_row));
         }
-        let changed = found.page_records.iter().filter(|record| !record.signature_check);
-        for record in changed {
+        let invalid_rows = found.page_records.iter().filter(|record| !record.signature_check);
+        for record in invalid_rows {
             output::note(&format!(
                 "row {} failed the signature check; run `tessera audit verify`",
                 record.id
@@ -191,8 +191,8 @@ const SHORT_HEADER: [&str; 7] = ["TIME (UTC)", "ACTION", "OK", "USER", "SERIAL",
 
 /// Shortens a row for [`SHORT_HEADER`]: drops the seconds and the `@linotp_admins` suffix.
 fn short_row([_, time, action, ok, user, serial, administrator, detail, _]: [String; 9]) -> Vec<String> {
-    let plain = |login: &str| login.strip_suffix("@linotp_admins").unwrap_or(login).to_owned();
-    vec![format_minutes(&time), action, ok, plain(&user), serial, plain(&administrator), detail]
+    let strip_realm = |login: &str| login.strip_suffix("@linotp_admins").unwrap_or(login).to_owned();
+    vec![format_minutes(&time), action, ok, strip_realm(&user), serial, strip_realm(&administrator), detail]
 }
 
 fn row(record: &AuditRecord) -> [String; 9] {

@@ -4,7 +4,7 @@ use clap::Args;
 use tessera_client::{NodeStatus, StateComparison};
 
 use crate::command::connection::Connection;
-use crate::exit::{Failed, Incomplete};
+use crate::exit::{CheckFailed, CheckIncomplete};
 use crate::output::{self, DIGEST_CHARS, Format};
 
 #[derive(Args, Debug)]
@@ -46,7 +46,7 @@ fn rows(comparison: &StateComparison) -> impl Iterator<Item = Vec<String>> {
 fn ensure_equal(comparison: &StateComparison) -> anyhow::Result<()> {
     if !comparison.equal {
         let others = comparison.nodes.iter().filter(|node| node.index.is_some() && !node.equal);
-        return Err(Failed(format!(
+        return Err(CheckFailed(format!(
             "state mismatch: node {} differs from {}",
             comparison.node,
             names(others.map(|node| node.id))
@@ -55,7 +55,7 @@ fn ensure_equal(comparison: &StateComparison) -> anyhow::Result<()> {
     }
     if !comparison.complete {
         let unreachable = comparison.nodes.iter().filter(|node| node.index.is_none()).map(|node| node.id);
-        return Err(Incomplete(format!("no response from {}", names(unreachable))).into());
+        return Err(CheckIncomplete(format!("no response from {}", names(unreachable))).into());
     }
     Ok(())
 }

@@ -16,7 +16,7 @@ use tessera_node::start_request::{self, StartRequest};
 use tessera_node::{Discovery, NodeConfig, backup, file, tls};
 use tokio::time::{Instant, sleep};
 
-use super::marker::{self, Marker};
+use super::bootstrap_marker::{self, Marker};
 use crate::command::cert::read_ca;
 use crate::command::connection::Connection;
 use crate::command::timestamp::now;
@@ -83,23 +83,23 @@ impl Provision {
         let connection =
             Connection { timeout: connection.timeout.min(REQUEST_SECONDS), ..connection.clone() };
         let mut mark = self.mark.as_deref().map(|name| Marker::new(name, machine.sibling_path("founder")));
-        let known = machine.known_id()?;
-        if let (Some(_), Some(mark)) = (known, &mark) {
+        let existing_id = machine.known_id()?;
+        if let (Some(_), Some(mark)) = (existing_id, &mark) {
             mark.delete_nonce()?;
         }
-        let membership = match known {
+        let membership = match existing_id {
             Some(id) if !machine.was_removed() && !is_removed(&connection, id).await => {
                 Membership::Existing(id)
             }
             Some(id) => {
                 machine.archive_data(id)?;
-                self.find(&mut machine, &connection, mark.as_mut()).await?
+                self.discover(&mut machine, &connection, mark.as_mut()).await?
             }
-            None => self.find(&mut machine, &connection, mark.as_mut()).await?,
+            None => self.discover(&mut machine, &connection, mark.as_mut()).await?,
         };
         machine.write_files(&membership)?;
         if let (Membership::Existing(_) | Membership::Join(_), Some(mark)) = (&membership, &mark) {
-            mark.confirm().await;
+            mark.ensure_exists().await;
         }
         if let (Membership::Bootstrap, Some(file), Some(key)) = (&membership, &self.restore, &self.backup_key)
         {
@@ -118,7 +118,7 @@ impl Provision {
     }
 
     /// Searches until this machine can join a cluster, or until it is certain that none exists.
-    async fn find(
+    async fn discover(
         &self,
         machine: &mut Machine,
         connection: &Connection,
@@ -166,8 +166,9 @@ impl Provision {
                     Ok(()) => return Ok(Membership::Bootstrap),
                     Err(cause) => reason = format!("{cause}; {reason}"),
                 }
-            } else if marker::is_from_marker(&config.cluster.join) {
-                reason = format!("{}; {reason}", marker::explain(mark.as_deref().map(Marker::name)));
+            } else if bootstrap_marker::is_from_marker(&config.cluster.join) {
+                reason =
+                    format!("{}; {reason}", bootstrap_marker::explain(mark.as_deref().map(Marker::name)));
             }
             if reason != last_message {
                 output::note(&format!("waiting for the cluster: {reason}"));
@@ -193,8 +194,8 @@ struct Machine {
 impl Machine {
     fn read(options: &Provision) -> anyhow::Result<Self> {
         // A placeholder: the real ID is not known yet.
-        let number = [("TESSERA_NODE_ID".to_owned(), "1".to_owned())];
-        let config = NodeConfig::load(&options.config, std::env::vars().chain(number))?;
+        let id_override = [("TESSERA_NODE_ID".to_owned(), "1".to_owned())];
+        let config = NodeConfig::load(&options.config, std::env::vars().chain(id_override))?;
         let Some(id_file) = config.node.id_file.clone() else {
             let text = format!(
                 "{} must set `node.id_file`, the file that receives the node ID",

@@ -10,9 +10,9 @@ use tessera_client::{ClusterStatus, NodeStatus};
 use tessera_node::NodeConfig;
 use tokio::time::{Instant, sleep};
 
-use super::membership::{WAIT_SECONDS, retry_until_leader, wait_for_removal};
 use super::progress::quorum_summary;
-use crate::command::connection::{Connected, Connection};
+use super::remove_and_transfer::{WAIT_SECONDS, retry_until_leader, wait_for_removal};
+use crate::command::connection::{AdminClient, Connection};
 use crate::command::prompt::Confirmation;
 use crate::{exit, output};
 
@@ -60,8 +60,8 @@ impl Shrink {
             let session = connected.client.session();
             if node.reachable && !node.api_url.is_empty() {
                 // Ask the node itself to leave, so that it drains its clients first.
-                let own = connection.with_session(&[node.api_url], session)?;
-                retry_until_leader(async || own.cluster_leave().await).await?;
+                let node_client = connection.with_session(&[node.api_url], session)?;
+                retry_until_leader(async || node_client.cluster_leave().await).await?;
             } else {
                 retry_until_leader(async || connected.client.cluster_remove(id).await).await?;
             }
@@ -91,7 +91,7 @@ impl Shrink {
 
     /// Connects and fetches the cluster status. With `--until-now`, retries until the cluster is considered
     /// down.
-    async fn fetch_status(&self, connection: &Connection) -> anyhow::Result<(Connected, ClusterStatus)> {
+    async fn fetch_status(&self, connection: &Connection) -> anyhow::Result<(AdminClient, ClusterStatus)> {
         let deadline = Instant::now() + UNREACHABLE_TIMEOUT.min(Duration::from_secs(self.wait));
         loop {
             let found = async {
@@ -118,13 +118,13 @@ impl Shrink {
     /// the quorum, which goes unnoticed until the next node fails.
     fn handle_unreachable(&self, connection: &Connection, error: anyhow::Error) -> anyhow::Result<()> {
         let Some(file) = &self.until_now else { return Err(error) };
-        let gone: Vec<String> =
+        let dropped_nodes: Vec<String> =
             NodeConfig::addresses(file)?.into_iter().filter(|node| !self.keep.contains(node)).collect();
-        if !gone.is_empty() {
+        if !dropped_nodes.is_empty() {
             return Err(error.context(format!(
                 "no nodes removed: the cluster is unreachable, and {} would still count towards the \
                  quorum. Start all nodes, then retry",
-                gone.join(", ")
+                dropped_nodes.join(", ")
             )));
         }
         print_unchanged(
@@ -177,8 +177,8 @@ mod tests {
     #[test]
     fn unreachable_nodes_are_removed_first_then_the_newest() {
         let status = cluster(&[("1", true), ("2", true), ("3", false), ("10", true), ("9", true)]);
-        let gone = surplus(&status, &keep(&["1", "2"])).unwrap();
-        assert_eq!(gone.iter().map(|node| node.id.as_str()).collect::<Vec<_>>(), ["3", "10", "9"]);
+        let to_remove = surplus(&status, &keep(&["1", "2"])).unwrap();
+        assert_eq!(to_remove.iter().map(|node| node.id.as_str()).collect::<Vec<_>>(), ["3", "10", "9"]);
         assert!(surplus(&status, &keep(&["1", "2", "3", "9", "10", "11"])).unwrap().is_empty());
     }
 

@@ -68,5 +68,5 @@ impl Snapshot {
 
 fn applied(status: &ClusterStatus, node: u64) -> i64 {
     let id = node.to_string();
-    status.nodes.iter().find(|known| known.id == id).and_then(|known| known.applied).unwrap_or_default()
+    status.nodes.iter().find(|member| member.id == id).and_then(|member| member.applied).unwrap_or_default()
 }

@@ -35,7 +35,7 @@ const COLUMNS: [(&str, bool); 12] = [
 ];
 
 /// Drops the columns that appear only in wide output.
-fn short<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
+fn narrow<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
     cells
         .into_iter()
         .zip(COLUMNS)
@@ -53,10 +53,10 @@ impl Status {
             Format::Text => {
                 let is_wide = self.wide || output::is_wide();
                 let head = COLUMNS.map(|(name, _)| name);
-                let mut head = if is_wide { head.to_vec() } else { short(head) };
+                let mut head = if is_wide { head.to_vec() } else { narrow(head) };
                 head.extend((!zones.is_empty()).then_some("ZONE"));
                 let rows = status.nodes.iter().map(|node| {
-                    let mut cells = if is_wide { row(node) } else { short(row(node)) };
+                    let mut cells = if is_wide { row(node) } else { narrow(row(node)) };
                     cells.extend(zones.get(&node.id).cloned());
                     cells.resize(head.len(), "-".to_owned());
                     cells
@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_status_has_the_documented_members_and_a_number_as_id() {
+    fn status_has_the_documented_fields_and_a_numeric_id() {
         let node = NodeStatus {
             id: "2".to_owned(),
             role: "leader".to_owned(),
@@ -198,9 +198,9 @@ mod tests {
         assert_eq!(keys, expected);
         assert_eq!((json["id"].as_u64(), json["term"].as_i64()), (Some(2), Some(3)));
         assert_eq!(row(&node), ["2", "leader", "yes", "3", "40", "-", "-", "-", "0.1.0", "-", "-", "yes"]);
-        assert_eq!(short(row(&node)), ["2", "leader", "yes", "-", "0.1.0", "-", "yes"]);
-        let gone = NodeStatus { reachable: false, ..node };
-        assert_eq!(row(&gone)[3..5], ["-", "-"]);
+        assert_eq!(narrow(row(&node)), ["2", "leader", "yes", "-", "0.1.0", "-", "yes"]);
+        let offline_node = NodeStatus { reachable: false, ..node };
+        assert_eq!(row(&offline_node)[3..5], ["-", "-"]);
     }
 
     #[test]

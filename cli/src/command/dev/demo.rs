@@ -9,7 +9,7 @@ use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_node::entropy;
 
-use super::directory::{ADMIN, DemoSeeds, Directory};
+use super::data_dir::{ADMIN, DemoSeeds, Directory};
 
 const REALM: &str = "demo";
 const RESOLVER: &str = "demo";
@@ -25,7 +25,7 @@ bob:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1002:1002:Bob Example
 ";
 
 /// The self-service actions that the demo users may perform.
-const SELFSERVICE: &str = "enrollTOTP, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, enable, delete, \
+const SELFSERVICE_ACTIONS: &str = "enrollTOTP, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, enable, delete, \
                            history, fresh_factor=5m";
 
 /// The values for an example login.
@@ -66,7 +66,7 @@ async fn enroll(client: &Client, directory: &Directory) -> anyhow::Result<DemoSe
     let policy = Policy {
         name: "demo_selfservice".to_owned(),
         scope: "selfservice".to_owned(),
-        action: SELFSERVICE.to_owned(),
+        action: SELFSERVICE_ACTIONS.to_owned(),
         realm: REALM.to_owned(),
         active: true,
         ..Policy::default()
@@ -98,8 +98,8 @@ impl ExampleLogin {
         let first = directory.node(*directory.ids().start()).url;
         let last = directory.node(*directory.ids().end()).url;
         let otp = &self.otp;
-        let jar = quoted(&directory.path().join("cookies.txt").display().to_string());
-        let password = quoted(&format!("password={}", directory.admin_password()));
+        let jar = shell_quote(&directory.path().join("cookies.txt").display().to_string());
+        let password = shell_quote(&format!("password={}", directory.admin_password()));
         [
             format!("curl -s {first}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
             format!("curl -s {last}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
@@ -112,9 +112,9 @@ impl ExampleLogin {
 }
 
 /// Quotes `text` as a single shell word.
-fn quoted(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-=+:,@%".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
+fn shell_quote(text: &str) -> String {
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || "/._-=+:,@%".contains(c);
+    if !text.is_empty() && text.chars().all(is_safe) {
         return text.to_owned();
     }
     format!("'{}'", text.replace('\'', r"'\''"))
@@ -130,10 +130,10 @@ mod tests {
 
     #[test]
     fn shell_words_are_quoted() {
-        assert_eq!(quoted("/tmp/a-b"), "/tmp/a-b");
-        assert_eq!(quoted("password=a b"), "'password=a b'");
-        assert_eq!(quoted("it's"), r"'it'\''s'");
-        assert_eq!(quoted(""), "''");
+        assert_eq!(shell_quote("/tmp/a-b"), "/tmp/a-b");
+        assert_eq!(shell_quote("password=a b"), "'password=a b'");
+        assert_eq!(shell_quote("it's"), r"'it'\''s'");
+        assert_eq!(shell_quote(""), "''");
     }
 
     #[test]

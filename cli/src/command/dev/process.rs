@@ -13,7 +13,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::directory::Directory;
+use super::data_dir::Directory;
 
 /// How long a node may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -30,12 +30,12 @@ impl Children {
     /// Starts the server of every node.
     pub(super) fn start(directory: &Directory) -> anyhow::Result<Self> {
         let stop = watch::Sender::new(false);
-        let (exited, exits) = mpsc::channel(16);
+        let (exit_tx, exits) = mpsc::channel(16);
         let mut children = Self { pids: Vec::new(), exits, stop, tasks: JoinSet::new() };
         for id in directory.ids() {
             let child = spawn(directory, id).with_context(|| format!("cannot start node {id}"))?;
             children.pids.push(child.id().unwrap_or_default());
-            let (stopping, exited) = (children.stop.subscribe(), exited.clone());
+            let (stopping, exit_tx) = (children.stop.subscribe(), exit_tx.clone());
             let layout = directory.node(id);
             let (log, config) = (layout.log.display().to_string(), layout.config.display().to_string());
             children.tasks.spawn(async move {
@@ -45,7 +45,7 @@ impl Children {
                          --config {config}`"
                     );
                     // The receiver is gone during shutdown.
-                    let _ = exited.send(report).await;
+                    let _ = exit_tx.send(report).await;
                 }
             });
         }
@@ -94,7 +94,7 @@ fn spawn(directory: &Directory, id: u16) -> anyhow::Result<Child> {
     // A variable meant for one server must not give all nodes the same address.
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("TESSERA_")
-            && !INHERITED_VARIABLES.iter().any(|state| name == *state)
+            && !INHERITED_VARIABLES.iter().any(|inherited| name == *inherited)
         {
             command.env_remove(name);
         }

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use tessera_client::{Client, NewProvider, ProviderType, Secret};
 use tessera_core::fields::provider::fields;
 use tessera_core::fields::{Field, Presence, Role, by_key, by_role};
-use tessera_core::message::class::ProviderClass;
+use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
 use super::ProviderKind;
@@ -88,7 +88,7 @@ fn setting(text: &str) -> Result<(String, Value), String> {
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let name = value_or_prompt(self.name.clone(), "NAME", "Provider name", "")?;
-        let mut existing = super::all(client, self.sends.map(Into::into)).await?;
+        let mut existing = super::fetch_all(client, self.sends.map(Into::into)).await?;
         existing.retain(|(_, provider)| provider.name == name);
         let (sends, existing) = match (self.sends, existing.pop()) {
             (Some(sends), existing) => (sends.into(), existing.map(|(_, provider)| provider)),
@@ -127,8 +127,8 @@ impl Add {
         if format == Format::Text {
             output::line(&format!("provider {name} set"));
         }
-        let tested = super::test(client, format, (sends, name), None).await;
-        tested.context("the provider was saved; rerun the command to correct its settings")
+        let test_result = super::test(client, format, (sends, name), None).await;
+        test_result.context("the provider was saved; rerun the command to correct its settings")
     }
 
     fn fill(&self, settings: &mut Settings, class: ProviderClass, exists: bool) -> anyhow::Result<()> {
@@ -251,14 +251,14 @@ impl Settings {
 
 fn prompt_type() -> anyhow::Result<ProviderType> {
     let answer = value_or_prompt(None, "--type", "Provider type (sms, email, voice, push)", "sms")?;
-    let sends = ProviderKind::from_str(&answer, true);
-    sends.map(Into::into).map_err(|_| {
+    let kind = ProviderKind::from_str(&answer, true);
+    kind.map(Into::into).map_err(|_| {
         UsageError(format!("unknown type '{answer}'; expected sms, email, voice or push")).into()
     })
 }
 
-fn default_class(sends: ProviderType) -> anyhow::Result<String> {
-    Ok(match sends {
+fn default_class(kind: ProviderType) -> anyhow::Result<String> {
+    Ok(match kind {
         ProviderType::Sms if prompt::is_interactive() => prompt::ask(
             "Provider class (HttpSMSProvider, RestSMSProvider, SmtpSMSProvider, SMPPSMSProvider)",
             "HttpSMSProvider",

@@ -132,18 +132,20 @@ impl Add {
                 ("ldapresolver", ResolverKind::Ldap, self.ldap_preset("sAMAccountName", "user", "objectGUID"))
             }
             // Do not truncate user lists, as with LDAP resolvers.
-            ResolverType::Sql => {
-                ("sqlresolver", ResolverKind::Sql, owned(&[("Map", &self.mapping(&COLUMNS)), ("Limit", "0")]))
-            }
+            ResolverType::Sql => (
+                "sqlresolver",
+                ResolverKind::Sql,
+                to_params(&[("Map", &self.mapping(&COLUMNS)), ("Limit", "0")]),
+            ),
         };
         let parameters = self.parameters(kind, preset)?;
         let secret = self.password(resolver::fields(kind), &parameters, exists)?;
-        let mut sent: Vec<(&str, &str)> =
+        let mut params: Vec<(&str, &str)> =
             parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         if let Some((parameter, secret)) = &secret {
-            sent.push((*parameter, secret.expose()));
+            params.push((*parameter, secret.expose()));
         }
-        client.set_resolver(&name, type_name, exists.then_some(name.as_str()), &sent).await?;
+        client.set_resolver(&name, type_name, exists.then_some(name.as_str()), &params).await?;
         if self.no_test {
             return output::result(format, &format!("resolver {name} set"), &json!({ "name": name }));
         }
@@ -167,7 +169,7 @@ impl Add {
 
     /// Returns settings that suit most directories, as suggested by LinOTP's admin UI.
     fn ldap_preset(&self, login: &str, object_class: &str, id: &str) -> Parameters {
-        owned(&[
+        to_params(&[
             ("LOGINNAMEATTRIBUTE", login),
             ("LDAPSEARCHFILTER", &format!("({login}=*)(objectClass={object_class})")),
             ("LDAPFILTER", &format!("(&({login}=%s)(objectClass={object_class}))")),
@@ -179,7 +181,7 @@ impl Add {
 
     /// Returns a JSON object of `defaults`, overridden by `--map`.
     fn mapping(&self, defaults: &[(&str, &str)]) -> String {
-        let mut mapping = owned(defaults);
+        let mut mapping = to_params(defaults);
         mapping.extend(self.map.iter().cloned());
         json!(mapping).to_string()
     }
@@ -246,6 +248,6 @@ impl Add {
     }
 }
 
-fn owned(pairs: &[(&str, &str)]) -> Parameters {
+fn to_params(pairs: &[(&str, &str)]) -> Parameters {
     pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
 }

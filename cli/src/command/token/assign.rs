@@ -8,10 +8,10 @@ use serde_json::json;
 use tessera_client::{Client, UserRef};
 use tessera_core::import::assignments::{Assignment, parse};
 use tessera_core::secret::SecretText;
-use tessera_core::text_file::decode_text;
+use tessera_core::text_encoding::decode_text;
 use zeroize::Zeroizing;
 
-use super::batch;
+use super::batch_runner;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -48,15 +48,15 @@ impl Assign {
         if let Some(path) = &self.file {
             let rows = read(path, self.encoding.as_deref().unwrap_or_default())?;
             let total = rows.len();
-            let assigned = |row: Assignment| {
+            let assign_row = |row: Assignment| {
                 let (client, user) = (client.clone(), user(&row.login));
                 async move {
                     let pin = row.pin.as_ref().map(SecretText::expose);
-                    batch::with_retries(|_| client.assign_token(&row.serial, &user, pin)).await
+                    batch_runner::with_retries(|_| client.assign_token(&row.serial, &user, pin)).await
                 }
             };
-            let failed = batch::each(rows, |row| row.serial.clone(), assigned).await;
-            return batch::report(format, "assigned", total, &failed);
+            let failed = batch_runner::run_all(rows, |row| row.serial.clone(), assign_row).await;
+            return batch_runner::report(format, "assigned", total, &failed);
         }
         let (serial, to) =
             (self.serial.as_deref().unwrap_or_default(), self.to.as_deref().unwrap_or_default());

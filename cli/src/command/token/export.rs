@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::Args;
 use tessera_client::{Client, ShowRequest, TokenRow};
-use tessera_core::spreadsheet::escape_formulas;
+use tessera_core::csv_injection::escape_formulas;
 
 use crate::command::realm;
 use crate::output::{self, Format};
@@ -61,7 +61,7 @@ impl Export {
             }
             None => None,
         };
-        let mut put = |line: &str| match &mut file {
+        let mut write_line = |line: &str| match &mut file {
             Some(file) => file.write_all(line.as_bytes()).context("cannot write the file"),
             None => {
                 output::raw(line.as_bytes());
@@ -69,7 +69,7 @@ impl Export {
             }
         };
         let head: Vec<String> = HEADER.iter().map(|name| (*name).to_owned()).collect();
-        put(&line(&[head, self.user_fields.clone()].concat()))?;
+        write_line(&line(&[head, self.user_fields.clone()].concat()))?;
         let (mut page, mut is_empty) = (1, true);
         loop {
             let request = ShowRequest {
@@ -85,8 +85,8 @@ impl Export {
             let found = client.show_tokens(&request).await?;
             is_empty &= found.rows.is_empty();
             for token in &found.rows {
-                let of_owner = self.user_fields.iter().map(|field| attribute(token, field));
-                put(&line(&cells(token).into_iter().chain(of_owner).collect::<Vec<_>>()))?;
+                let owner_cells = self.user_fields.iter().map(|field| attribute(token, field));
+                write_line(&line(&cells(token).into_iter().chain(owner_cells).collect::<Vec<_>>()))?;
             }
             if output::stderr_is_terminal() && self.output.is_some() && found.pages > 1 {
                 output::progress(&format!("page {page} of {}", found.pages));
@@ -169,7 +169,7 @@ mod tests {
 
     /// RFC 4180 section 2.
     #[test]
-    fn cells_are_quoted_where_they_have_to_be() {
+    fn cells_are_quoted_only_when_needed() {
         let cells = ["a", "b c", "d,e", "f\"g", "h\ni", ""].map(str::to_owned);
         assert_eq!(line(&cells), "a,b c,\"d,e\",\"f\"\"g\",\"h\ni\",\r\n");
         let cells = ["=1+1", "-1", "+49 170 1"].map(str::to_owned);

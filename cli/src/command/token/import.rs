@@ -24,7 +24,7 @@ pub(super) const EXAMPLES: &str = "Examples:
 Existing tokens with the same seed are left unchanged, so you can safely rerun an interrupted import.";
 
 /// Maximum number of attempts for an interrupted import.
-const ATTEMPTS: usize = 5;
+const MAX_ATTEMPTS: usize = 5;
 /// Maximum number of failed rows to print; `--report` includes all of them.
 const LISTED_MAX: usize = 50;
 
@@ -112,7 +112,7 @@ struct Progress {
     rows: Vec<ImportRow>,
     /// In a dry run, the first tokens as the server parsed them.
     first: Vec<PreviewedToken>,
-    stopped: Option<String>,
+    stop_reason: Option<String>,
     is_retryable: bool,
 }
 
@@ -131,7 +131,7 @@ impl Progress {
                 self.rows.extend(rows);
             }
             ImportLine::First(first) => self.first = first,
-            ImportLine::Done { error } => self.stopped = error,
+            ImportLine::Done { error } => self.stop_reason = error,
             ImportLine::Retryable => self.is_retryable = true,
             // `ImportLine` is non-exhaustive; ignore unknown variants.
             _ => {}
@@ -144,7 +144,7 @@ impl Progress {
 
     /// Returns an error unless the whole file was imported.
     fn ensure_complete(&self) -> anyhow::Result<()> {
-        if let Some(reason) = &self.stopped {
+        if let Some(reason) = &self.stop_reason {
             anyhow::ensure!(!self.is_retryable, "the import stopped early: {reason}; run it again");
             anyhow::bail!("the import was rejected: {reason}");
         }
@@ -223,7 +223,7 @@ impl Import {
     }
 
     fn show(&self, progress: &Progress, format: Format) -> anyhow::Result<()> {
-        if progress.rows.is_empty() && progress.stopped.is_none() {
+        if progress.rows.is_empty() && progress.stop_reason.is_none() {
             output::note("The file contains no tokens.");
         }
         let outcomes = ["created", "replaced", "unchanged", "failed", "skipped"];
@@ -231,18 +231,18 @@ impl Import {
         if format == Format::Json {
             let rows: Vec<_> = progress.rows.iter().map(row_json).collect();
             let mut value = json!({ "dry_run": self.dry_run, "rows": rows });
-            if let Some(members) = value.as_object_mut() {
-                members.extend(counts.map(|(outcome, count)| (outcome.to_owned(), count.into())));
+            if let Some(fields) = value.as_object_mut() {
+                fields.extend(counts.map(|(outcome, count)| (outcome.to_owned(), count.into())));
                 if self.dry_run {
-                    members.insert("first".to_owned(), progress.first.iter().map(token_json).collect());
+                    fields.insert("first".to_owned(), progress.first.iter().map(token_json).collect());
                 }
             }
             return output::json(&value);
         }
         if !progress.first.is_empty() {
-            let names = progress.first.iter().any(|token| !token.user.is_empty() || token.has_pin);
+            let has_owners = progress.first.iter().any(|token| !token.user.is_empty() || token.has_pin);
             let head = &["LINE", "SERIAL", "TYPE", "OTP", "USER", "PIN"];
-            let columns = if names { head.len() } else { 4 };
+            let columns = if has_owners { head.len() } else { 4 };
             let rows =
                 progress.first.iter().map(|token| token_cells(token).into_iter().take(columns).collect());
             output::table(head.get(..columns).unwrap_or(head), rows);
@@ -257,10 +257,10 @@ impl Import {
         if hidden > 0 {
             output::line(&format!("and {hidden} more; use --report FILE to get all of them"));
         }
-        let counted: Vec<String> =
+        let totals: Vec<String> =
             counts.iter().map(|(outcome, count)| format!("{count} {outcome}")).collect();
         let prefix = if self.dry_run { "would be: " } else { "" };
-        output::line(&format!("{prefix}{}", counted.join(", ")));
+        output::line(&format!("{prefix}{}", totals.join(", ")));
         Ok(())
     }
 }
@@ -279,19 +279,19 @@ async fn send(
     let mut attempt = 1;
     loop {
         let mut progress = Progress::default();
-        let mut take = |line| {
+        let mut on_line = |line| {
             progress.record(line);
             if show_progress {
                 output::progress(&output::bar(progress.done, progress.total));
             }
         };
-        let end = client.import_tokens(&parameters, name, content, &mut take).await;
+        let result = client.import_tokens(&parameters, name, content, &mut on_line).await;
         if show_progress {
             output::note("");
         }
-        let problem = match end {
-            Ok(()) => match &progress.stopped {
-                Some(reason) if progress.is_retryable && attempt < ATTEMPTS => reason.clone(),
+        let problem = match result {
+            Ok(()) => match &progress.stop_reason {
+                Some(reason) if progress.is_retryable && attempt < MAX_ATTEMPTS => reason.clone(),
                 _ => return Ok(progress),
             },
             Err(
@@ -299,7 +299,7 @@ async fn send(
                 | ClientError::Connect { .. }
                 | ClientError::Timeout { .. }
                 | ClientError::Status { code: 503 }),
-            ) if attempt < ATTEMPTS => error.to_string(),
+            ) if attempt < MAX_ATTEMPTS => error.to_string(),
             Err(error) => return Err(error.into()),
         };
         output::note(&format!("import interrupted ({problem}), retrying"));
@@ -377,10 +377,10 @@ mod tests {
     }
 
     #[test]
-    fn an_import_that_imported_nothing_has_failed() {
+    fn an_import_without_importable_tokens_fails() {
         let ensure_complete = |outcomes: &[&str], stopped: Option<&str>| {
             let rows = outcomes.iter().map(|outcome| row(1, outcome)).collect();
-            let progress = Progress { rows, stopped: stopped.map(str::to_owned), ..Progress::default() };
+            let progress = Progress { rows, stop_reason: stopped.map(str::to_owned), ..Progress::default() };
             progress.ensure_complete().map_err(|problem| problem.to_string())
         };
         assert_eq!(ensure_complete(&["created", "skipped"], None), Ok(()));
@@ -392,7 +392,7 @@ mod tests {
         assert_eq!(ensure_complete(&["created", "failed"], None).unwrap_err(), "1 rows were not imported");
         let refused = ensure_complete(&[], Some("there is no realm nosuch")).unwrap_err();
         assert_eq!(refused, "the import was rejected: there is no realm nosuch");
-        let mut progress = Progress { stopped: Some("busy".to_owned()), ..Progress::default() };
+        let mut progress = Progress { stop_reason: Some("busy".to_owned()), ..Progress::default() };
         progress.record(ImportLine::Retryable);
         assert!(progress.ensure_complete().unwrap_err().to_string().ends_with("run it again"));
     }

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use tessera_client::{Client, InitRequest, Secret};
 
 use super::list::by_serial;
-use super::{OwnerOptions, TYPES, qr};
+use super::{OwnerOptions, TYPES, terminal_qr};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -141,13 +141,13 @@ impl TypeOptions {
 impl Init {
     /// Returns true if the type accepts any seed, but neither a seed nor an app's activation code was given.
     fn lacks_seed(&self) -> bool {
-        const ANY_SEED: [&str; 3] = ["hmac", "totp", "ocra2"];
+        const RANDOM_SEED_TYPES: [&str; 3] = ["hmac", "totp", "ocra2"];
         const SEED_PARAMETERS: [&str; 3] = ["otpkey", "genkey", "activationcode"];
-        let is_given = self.otpkey.is_some()
+        let has_seed = self.otpkey.is_some()
             || self.genkey
             || self.type_options.activation_code.is_some()
             || self.param.iter().any(|(name, _)| SEED_PARAMETERS.contains(&name.as_str()));
-        !is_given && ANY_SEED.iter().any(|name| self.token_type.eq_ignore_ascii_case(name))
+        !has_seed && RANDOM_SEED_TYPES.iter().any(|name| self.token_type.eq_ignore_ascii_case(name))
     }
 
     pub(super) async fn run(mut self, client: &Client, format: Format) -> anyhow::Result<()> {
@@ -163,9 +163,9 @@ impl Init {
         }
         let verify = self.verify.then(|| ("verify".to_owned(), "1".to_owned()));
         // U2F enrollment has two phases; the second one carries the key's response.
-        let is_first =
+        let is_first_phase =
             self.token_type.eq_ignore_ascii_case("u2f") && self.param.iter().all(|(name, _)| name != "phase");
-        let phase = is_first.then(|| ("phase".to_owned(), "registration1".to_owned()));
+        let phase = is_first_phase.then(|| ("phase".to_owned(), "registration1".to_owned()));
         let flags = verify.into_iter().chain(phase).collect();
         let extra = [self.type_options.parameters(&self.token_type), flags, self.param].concat();
         let request = InitRequest {
@@ -187,8 +187,8 @@ impl Init {
         match format {
             Format::Json => {
                 let mut display = json!({ "serial": token.serial, "otpkey": seed, "enrollment_url": url });
-                if let Some(members) = display.as_object_mut() {
-                    members.extend(extra_fields);
+                if let Some(fields) = display.as_object_mut() {
+                    fields.extend(extra_fields);
                 }
                 output::json(&display)
             }
@@ -204,7 +204,7 @@ impl Init {
                 let code = url
                     .as_deref()
                     .zip(output::terminal_width())
-                    .and_then(|(url, width)| qr::lines(url, width));
+                    .and_then(|(url, width)| terminal_qr::lines(url, width));
                 for line in code.into_iter().flatten() {
                     output::raw(format!("{line}\n").as_bytes());
                 }

@@ -79,8 +79,7 @@ impl List {
 /// Returns the requested page of the tokens that contain `text`.
 async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyhow::Result<TokenPage> {
     let (page, size) = (request.page, request.page_size);
-    let FoundTokens { mut tokens, owner_search_error } =
-        token_search::containing(client, &request, text).await?;
+    let FoundTokens { mut tokens, owner_search_error } = token_search::search(client, &request, text).await?;
     if let Some(problem) = owner_search_error {
         output::note(&format!("Owner logins were not searched: {problem}"));
     }
@@ -104,9 +103,9 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
         page <= u64::try_from(pages)?.max(1),
         "there is no page {page}, the list has {pages} pages"
     );
-    let before = usize::try_from(page - 1)?.saturating_mul(size);
+    let offset = usize::try_from(page - 1)?.saturating_mul(size);
     Ok(TokenPage {
-        rows: tokens.into_iter().skip(before).take(size).collect(),
+        rows: tokens.into_iter().skip(offset).take(size).collect(),
         pages: i64::try_from(pages)?,
         page: i64::try_from(page)?,
         page_size: i64::try_from(size)?,
@@ -163,8 +162,8 @@ fn as_json(token: &TokenRow) -> Value {
         "last_match_at": token.last_match_at,
         "info": token.info,
     });
-    if let (Some(members), Some(end)) = (value.as_object_mut(), token.locked_until()) {
-        members.insert("locked_until".to_owned(), end.into());
+    if let (Some(fields), Some(end)) = (value.as_object_mut(), token.locked_until()) {
+        fields.insert("locked_until".to_owned(), end.into());
     }
     value
 }
@@ -181,9 +180,9 @@ pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyho
     };
     let value = as_json(token);
     match (format, value.as_object()) {
-        (Format::Text, Some(members)) => {
-            let format_value = if output::terminal_width().is_some() { readable } else { plain };
-            let rows = members.iter().map(|(name, value)| vec![name.clone(), format_value(value)]);
+        (Format::Text, Some(fields)) => {
+            let format_value = if output::terminal_width().is_some() { humanize } else { plain };
+            let rows = fields.iter().map(|(name, value)| vec![name.clone(), format_value(value)]);
             output::table(&["FIELD", "VALUE"], rows);
             Ok(())
         }
@@ -193,15 +192,15 @@ pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyho
 
 /// Formats a value for a terminal, normalising timestamps, including those inside the JSON-encoded `info`
 /// string.
-fn readable(value: &Value) -> String {
+fn humanize(value: &Value) -> String {
     let text = plain(value);
     match serde_json::from_str::<Map<String, Value>>(&text) {
-        Ok(members) => {
+        Ok(fields) => {
             let format_value =
                 |value: Value| value.as_str().map(|text| Value::from(time_or_text(text))).unwrap_or(value);
-            let members: Map<String, Value> =
-                members.into_iter().map(|(name, value)| (name, format_value(value))).collect();
-            Value::from(members).to_string()
+            let fields: Map<String, Value> =
+                fields.into_iter().map(|(name, value)| (name, format_value(value))).collect();
+            Value::from(fields).to_string()
         }
         Err(_) => time_or_text(&text),
     }
@@ -220,14 +219,14 @@ mod tests {
     #[test]
     fn token_timestamps_are_normalised_for_terminals() {
         let info = "{\n\"validity_period_end\": \"31/12/26 23:59\",\n\"hashlib\": \"sha1\"\n}";
-        for (value, read) in [
+        for (value, expected) in [
             (json!(info), r#"{"hashlib":"sha1","validity_period_end":"2026-12-31 23:59"}"#),
             (json!("Fri, 18 Dec 2026 18:42:55 GMT"), "2026-12-18 18:42"),
             (json!("31/12/26"), "31/12/26"),
             (json!(["office"]), r#"["office"]"#),
             (json!(true), "true"),
         ] {
-            assert_eq!(readable(&value), read);
+            assert_eq!(humanize(&value), expected);
         }
     }
 
@@ -235,13 +234,13 @@ mod tests {
     fn locked_until_appears_only_for_locked_tokens() {
         let end = "Fri, 18 Dec 2026 18:42:55 GMT";
         let token = |value: Value| -> TokenRow { serde_json::from_value(value).unwrap() };
-        let open = token(json!({ "LinOtp.TokenSerialnumber": "A" }));
+        let unlocked = token(json!({ "LinOtp.TokenSerialnumber": "A" }));
         let locked = token(json!({ "LinOtp.TokenSerialnumber": "B", "LinOtp.LockedUntil": end }));
         assert_eq!(as_json(&locked)["locked_until"], end);
-        assert_eq!(as_json(&open).get("locked_until"), None);
-        let (head, rows) = columns(std::slice::from_ref(&open));
+        assert_eq!(as_json(&unlocked).get("locked_until"), None);
+        let (head, rows) = columns(std::slice::from_ref(&unlocked));
         assert_eq!((head.len(), head.last(), rows[0].len()), (8, Some(&"DESCRIPTION"), 8));
-        let (head, rows) = columns(&[open, locked]);
+        let (head, rows) = columns(&[unlocked, locked]);
         assert_eq!((head.len(), head.last()), (9, Some(&"LOCKED UNTIL")));
         assert_eq!((rows[0][8].as_str(), rows[1][8].as_str()), ("", "2026-12-18 18:42"));
     }

@@ -80,39 +80,39 @@ pub(crate) struct Challenges {
 impl Challenges {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let serial = &self.serial.serial;
-        let found = client.token_challenges(serial, self.all).await?;
-        if found.is_empty() && client.show_tokens(&by_serial(serial)).await?.rows.is_empty() {
+        let challenges = client.token_challenges(serial, self.all).await?;
+        if challenges.is_empty() && client.show_tokens(&by_serial(serial)).await?.rows.is_empty() {
             not_found::report(format, &format!("there is no token {serial}"))?;
         }
         let status =
             |session: &Value| session.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();
         match format {
             Format::Json => {
-                let rows: Vec<Value> = found
+                let rows: Vec<Value> = challenges
                     .iter()
-                    .map(|one| {
+                    .map(|challenge| {
                         json!({
-                            "transaction_id": one.transaction_id,
-                            "time": one.timestamp,
-                            "status": status(&one.session),
-                            "answered": one.received,
-                            "valid": one.valid,
-                            "message": one.message,
+                            "transaction_id": challenge.transaction_id,
+                            "time": challenge.timestamp,
+                            "status": status(&challenge.session),
+                            "answered": challenge.received,
+                            "valid": challenge.valid,
+                            "message": challenge.message,
                         })
                     })
                     .collect();
                 output::json(&rows)
             }
             Format::Text => {
-                let yes = |flag: bool| if flag { "yes" } else { "no" }.to_owned();
-                let rows = found.iter().map(|one| {
+                let yes_no = |flag: bool| if flag { "yes" } else { "no" }.to_owned();
+                let rows = challenges.iter().map(|challenge| {
                     vec![
-                        one.transaction_id.clone(),
-                        format_for_output(&one.timestamp, format_seconds),
-                        status(&one.session),
-                        yes(one.received),
-                        yes(one.valid),
-                        one.message.clone(),
+                        challenge.transaction_id.clone(),
+                        format_for_output(&challenge.timestamp, format_seconds),
+                        status(&challenge.session),
+                        yes_no(challenge.received),
+                        yes_no(challenge.valid),
+                        challenge.message.clone(),
                     ]
                 });
                 output::table(&["TRANSACTION", "TIME", "STATUS", "ANSWERED", "VALID", "MESSAGE"], rows);

@@ -61,9 +61,9 @@ fn run(program: &Path, arguments: &[String], input: &str) -> anyhow::Result<Stri
         // A program that exits without reading its input reports its own error.
         let _ = stdin.write_all(input.as_bytes());
     }
-    let end = child.wait_with_output().with_context(|| format!("failed to wait for {name}"))?;
-    anyhow::ensure!(end.status.success(), "{name} failed ({})", end.status);
-    String::from_utf8(end.stdout).with_context(|| format!("the output of {name} is not valid UTF-8"))
+    let result = child.wait_with_output().with_context(|| format!("failed to wait for {name}"))?;
+    anyhow::ensure!(result.status.success(), "{name} failed ({})", result.status);
+    String::from_utf8(result.stdout).with_context(|| format!("the output of {name} is not valid UTF-8"))
 }
 
 #[cfg(test)]
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn programs_read_and_print() {
+    fn run_pipes_input_and_reports_failures() {
         assert_eq!(run(Path::new("cat"), &[], "secret").unwrap(), "secret");
         let failed = run(Path::new("false"), &[], "secret").unwrap_err().to_string();
         assert!(failed.contains("false failed") && !failed.contains("secret"), "{failed}");

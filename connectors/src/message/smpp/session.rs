@@ -36,7 +36,7 @@ const HEADER_LEN: usize = 16;
 const PDU_MAX: u32 = 16 * 1024;
 
 /// Transient errors: already bound (sometimes reported as "bind failed"), queue full, and throttled.
-const BUSY: [u32; 4] = [0x05, BIND_FAILED, 0x14, 0x58];
+const BUSY_STATUSES: [u32; 4] = [0x05, BIND_FAILED, 0x14, 0x58];
 /// Some SMSCs also return this if the account may not use the requested bind type.
 const BIND_FAILED: u32 = 0x0d;
 /// Delay before retrying a busy SMSC.
@@ -123,7 +123,7 @@ impl Sessions {
             let (session, is_new) = get_or_bind(settings, &account, &slot).await?;
             match session.request(command, body).await {
                 RequestOutcome::Answered(0) => return Ok(()),
-                RequestOutcome::Answered(status) if BUSY.contains(&status) => {
+                RequestOutcome::Answered(status) if BUSY_STATUSES.contains(&status) => {
                     let problem =
                         || format!("the SMSC is not accepting messages at the moment (status {status:#x})");
                     wait_for_retry(settings, || ProviderError::Busy(problem())).await?;
@@ -229,7 +229,7 @@ impl Session {
                 tokio::spawn(serve(stream, requests));
                 return Ok(Self(session));
             }
-            let is_busy = BUSY.contains(&status);
+            let is_busy = BUSY_STATUSES.contains(&status);
             if is_busy {
                 let problem =
                     || format!("the SMSC is not accepting binds at the moment (status {status:#x})");
@@ -268,12 +268,12 @@ async fn log_in(stream: &mut TcpStream, bind: u32, login: &[u8]) -> std::io::Res
 /// Runs a session until it expires or fails. Requests that are still queued move to the next session.
 async fn serve(mut stream: TcpStream, mut requests: mpsc::Receiver<Request>) {
     let mut waiting = BTreeMap::new();
-    let rest = run_session(&mut stream, &mut requests, &mut waiting).await;
+    let cooldown = run_session(&mut stream, &mut requests, &mut waiting).await;
     for answer in waiting.into_values() {
         let _ = answer.send(RequestOutcome::Lost);
     }
     drop(stream);
-    sleep(rest).await;
+    sleep(cooldown).await;
 }
 
 /// Relays requests and responses. Returns how long to stay unbound so that other nodes can use the account.
@@ -285,7 +285,7 @@ async fn run_session(
     let mut tick = interval(TICK);
     let (started, mut number, mut last_used, mut last_received) =
         (Instant::now(), 1, Instant::now(), Instant::now());
-    let rest = loop {
+    let cooldown = loop {
         let is_old = started.elapsed() >= SESSION_AGE_MAX;
         if is_old && waiting.is_empty() {
             break COOLDOWN;
@@ -326,7 +326,7 @@ async fn run_session(
     };
     // No messages are outstanding, so there is no need to wait for the unbind response.
     write(stream, &pdu(UNBIND, number + 1, &[])).await;
-    rest
+    cooldown
 }
 
 /// Responds to a request from the SMSC. Returns false if the session has ended.

@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use ldap3::parse_filter;
 use tessera_core::secret::SecretText;
-use tessera_core::url::masked;
+use tessera_core::url_password::masked;
 
 use super::super::definition::{Definition, DefinitionError};
-use super::account;
+use super::account_status;
 use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};
 
 /// Replaces an unlimited timeout, so that a dead directory cannot block a request forever.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
 /// The attribute that lists a user's groups, in Active Directory and with OpenLDAP's `memberof` overlay.
-pub(super) const GROUPS: &str = "memberOf";
+pub(super) const MEMBER_OF: &str = "memberOf";
 /// Attributes with passwords and their hashes.
-const SECRETS: [&str; 6] =
+const SECRET_ATTRS: [&str; 6] =
     ["userPassword", "unicodePwd", "ntPwdHistory", "lmPwdHistory", "sambaNTPassword", "sambaLMPassword"];
 
 /// The permanent id of a directory user.
@@ -128,7 +128,7 @@ impl LdapConfig {
         let mut requested: Vec<String> = self.attributes.values().cloned().collect();
         requested.push(self.login_attribute.clone());
         if self.has_account_status {
-            requested.extend([account::FLAGS, account::EXPIRES].map(str::to_owned));
+            requested.extend([account_status::FLAGS, account_status::EXPIRES].map(str::to_owned));
         }
         match &self.uid {
             UidType::Dn => {}
@@ -148,9 +148,9 @@ fn uris(text: &str) -> Result<Vec<String>, DefinitionError> {
         let host = uri.strip_prefix("ldap://").or_else(|| uri.strip_prefix("ldaps://"));
         let host = host.map(|rest| rest.split(['/', ':']).next().unwrap_or_default());
         if host.is_none_or(str::is_empty) || uri.contains(['@', '?', ' ']) {
-            let visible = masked(uri).unwrap_or_else(|| uri.clone());
+            let masked_uri = masked(uri).unwrap_or_else(|| uri.clone());
             let problem =
-                format!("'{visible}' is not an LDAP URI; expected ldap://host:port or ldaps://host:port");
+                format!("'{masked_uri}' is not an LDAP URI; expected ldap://host:port or ldaps://host:port");
             return Err(DefinitionError::invalid("LDAPURI", problem));
         }
     }
@@ -190,10 +190,11 @@ fn attributes(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
 /// Returns the extra attributes that policies use, and the names they use for groups. A policy condition may refer to
 /// a field or an LDAP attribute, but never to a password.
 fn policy_attributes(names: &[Box<str>], fields: &BTreeMap<String, String>) -> (Vec<String>, Vec<String>) {
-    let is_readable =
-        |name: &str| is_attribute(name) && !SECRETS.iter().any(|secret| name.eq_ignore_ascii_case(secret));
+    let is_readable = |name: &str| {
+        is_attribute(name) && !SECRET_ATTRS.iter().any(|secret| name.eq_ignore_ascii_case(secret))
+    };
     let own = names.iter().filter(|name| !fields.contains_key(&***name) && is_readable(name));
-    let is_group = |name: &str| fields.get(name).map_or(name, String::as_str).eq_ignore_ascii_case(GROUPS);
+    let is_group = |name: &str| fields.get(name).map_or(name, String::as_str).eq_ignore_ascii_case(MEMBER_OF);
     let groups = names.iter().filter(|name| is_group(name));
     (own.map(ToString::to_string).collect(), groups.map(ToString::to_string).collect())
 }
@@ -204,7 +205,7 @@ fn is_attribute(name: &str) -> bool {
 
 /// Parses `net` or `net;response`, in seconds. Zero or less means the maximum.
 fn timeouts(text: &str) -> Result<(Duration, Duration), DefinitionError> {
-    let one = |part: &str| match part.trim() {
+    let parse = |part: &str| match part.trim() {
         "" => Some(TIMEOUT_MAX),
         part => {
             let seconds: f64 = part.parse().ok().filter(|seconds: &f64| seconds.is_finite())?;
@@ -213,7 +214,7 @@ fn timeouts(text: &str) -> Result<(Duration, Duration), DefinitionError> {
         }
     };
     let (connect, response) = text.split_once(';').unwrap_or((text, ""));
-    one(connect).zip(one(response)).ok_or_else(|| {
+    parse(connect).zip(parse(response)).ok_or_else(|| {
         DefinitionError::invalid("TIMEOUT", format!("'{text}': expected seconds, such as 5 or 5;10"))
     })
 }

@@ -16,11 +16,11 @@ use tokio::net::{TcpStream, lookup_host};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use super::addresses::Addresses;
 use super::config::LdapConfig;
 use super::error::{reason, to_failure};
-use super::unresponsive::{PendingAttempts, UnresponsiveServers};
-use crate::resolver::cause::io_failure;
+use super::happy_eyeballs::Addresses;
+use super::unresponsive_servers::{PendingAttempts, UnresponsiveServers};
+use crate::resolver::failure_cause::io_failure;
 use crate::resolver::hedge::hedged;
 use crate::tls::{self, Trust, TrustError};
 
@@ -120,10 +120,10 @@ impl Connector {
                 tls_by_address.insert(address, Arc::new(tls::client_config_for(trust, address.into())?));
             }
         }
-        let (start_tls, verifies) = (config.start_tls, config.verify_certificates);
+        let (start_tls, should_verify) = (config.start_tls, config.verify_certificates);
         Ok(Self {
             start_tls,
-            verify_certificates: verifies,
+            verify_certificates: should_verify,
             tls,
             tls_by_address,
             unresponsive: UnresponsiveServers::default(),
@@ -226,7 +226,7 @@ impl Connector {
         let waiting = PendingAttempts::new(&self.unresponsive);
         let addresses = Mutex::new(Addresses::new(ordered, limit, &waiting));
         let first_error = std::sync::Mutex::new(None);
-        let one = async || {
+        let try_next = async || {
             let Some((name, stream)) = addresses.lock().await.next().await else { return Err(()) };
             let result = attempt(stream).await;
             waiting.end(&name, result.is_err());
@@ -238,7 +238,7 @@ impl Connector {
         let mut attempts = Vec::with_capacity(all.len());
         for _ in &all {
             max_wait /= 2;
-            attempts.push((max_wait, one()));
+            attempts.push((max_wait, try_next()));
         }
         let finished = timeout(limit, hedged(attempts)).await;
         if let Ok(Ok((done, address))) = finished {

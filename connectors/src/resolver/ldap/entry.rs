@@ -30,7 +30,7 @@ const ALIASES: [[&str; 2]; 17] = [
     ["uid", "userid"],
 ];
 
-fn is_same(one: &str, other: &str) -> bool {
+fn is_same_attribute(one: &str, other: &str) -> bool {
     let contains = |names: &[&str; 2], name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
     one.eq_ignore_ascii_case(other)
         || ALIASES.iter().any(|names| contains(names, one) && contains(names, other))
@@ -62,12 +62,12 @@ impl Entry {
     ///
     /// In Active Directory `street` and `streetAddress` are two attributes.
     fn values(&self, attribute: &str) -> &[Vec<u8>] {
-        let called = |predicate: fn(&str, &str) -> bool| {
+        let find_by = |predicate: fn(&str, &str) -> bool| {
             self.attributes.iter().find(move |(name, _)| {
                 predicate(name.split_once(RANGE).map_or(name.as_str(), |(name, _)| name), attribute)
             })
         };
-        let found = called(str::eq_ignore_ascii_case).or_else(|| called(is_same));
+        let found = find_by(str::eq_ignore_ascii_case).or_else(|| find_by(is_same_attribute));
         found.map_or(&[], |(_, values)| values)
     }
 
@@ -201,13 +201,14 @@ mod tests {
     /// Active Directory sends long lists in parts.
     #[test]
     fn detects_truncated_attributes() {
-        for (name, is_cut) in [("member;range=0-1499", true), ("member;range=0-*", false), ("member", false)]
+        for (name, is_truncated) in
+            [("member;range=0-1499", true), ("member;range=0-*", false), ("member", false)]
         {
             let attributes = vec![(name.to_owned(), vec![b"x".to_vec()])];
             let entry = Entry { dn: "cn=a".to_owned(), attributes };
             assert_eq!(
                 (entry.sorted_values("Member"), entry.is_truncated("MEMBER")),
-                (vec!["x".to_owned()], is_cut)
+                (vec!["x".to_owned()], is_truncated)
             );
         }
     }

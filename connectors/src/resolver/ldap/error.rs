@@ -3,7 +3,7 @@
 use ldap3::{LdapError, LdapResult};
 use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 
-use crate::resolver::cause::{io_failure, tls_cause};
+use crate::resolver::failure_cause::{io_failure, tls_cause};
 
 /// `noSuchObject`: the base of the search does not exist.
 pub(super) const NO_SUCH_OBJECT: u32 = 32;

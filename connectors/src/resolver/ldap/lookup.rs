@@ -6,7 +6,7 @@ use tokio::time::timeout;
 
 use super::error::DirectoryError;
 use super::search::{self, FoundEntries, Query};
-use super::server::{Connection, TimeoutSource};
+use super::service_connection::{Connection, TimeoutSource};
 use super::{LdapResolver, PAGE_MAX};
 use crate::resolver::hedge::hedged;
 
@@ -16,7 +16,7 @@ const HEDGE_DELAY: Duration = Duration::from_millis(1800);
 /// The delay for a connection that may be stale.
 const STALE_HEDGE_DELAY: Duration = Duration::from_millis(1200);
 /// A timeout counts against the server only if it had this much time, or the configured timeout if that is shorter.
-const BLAME_THRESHOLD: Duration = Duration::from_millis(900);
+const PENALTY_THRESHOLD: Duration = Duration::from_millis(900);
 
 impl LdapResolver {
     /// Returns the first matching entry, or every match if `all` is set.
@@ -57,17 +57,17 @@ impl LdapResolver {
                 } else {
                     search::first(&mut connection.ldap, &query).await
                 };
-                if let Err(lost @ DirectoryError::ConnectionLost { timed_out: silent, .. }) = answer {
-                    let is_plausible =
-                        silent && !all && time >= BLAME_THRESHOLD.min(self.config().response_timeout);
-                    let blame = match (is_plausible, reconnect) {
+                if let Err(lost @ DirectoryError::ConnectionLost { timed_out: is_timeout, .. }) = answer {
+                    let had_enough_time =
+                        is_timeout && !all && time >= PENALTY_THRESHOLD.min(self.config().response_timeout);
+                    let source = match (had_enough_time, reconnect) {
                         (false, _) => TimeoutSource::Neither,
                         (true, false) => TimeoutSource::Connection,
                         (true, true) => TimeoutSource::Server,
                     };
-                    self.servers.discard(&connection, blame, started).await;
+                    self.servers.discard(&connection, source, started).await;
                     // Retrying a search for all entries would time out again.
-                    return if silent && all { Ok(Err(lost)) } else { Err(lost) };
+                    return if is_timeout && all { Ok(Err(lost)) } else { Err(lost) };
                 }
                 self.servers.record_response(&connection);
                 Ok(answer)
@@ -81,11 +81,11 @@ impl LdapResolver {
     /// Replaces a slow connection. A broken one has already been discarded.
     async fn replace_connection(
         &self,
-        saved: &Connection,
+        slow: &Connection,
         sent_at: Instant,
         deadline: Instant,
     ) -> Result<Connection, DirectoryError> {
-        self.servers.discard(saved, TimeoutSource::Connection, sent_at).await;
+        self.servers.discard(slow, TimeoutSource::Connection, sent_at).await;
         self.servers.service_connection(deadline).await
     }
 }

@@ -15,7 +15,7 @@ const REFERENCES_MAX: usize = 10_000;
 /// Limit on entries in a listing. This many users take tens of megabytes.
 pub(super) const LIST_ENTRIES_MAX: usize = 200_000;
 /// OID of the paged results control (RFC 2696).
-const PAGED: &str = "1.2.840.113556.1.4.319";
+const PAGED_RESULTS_OID: &str = "1.2.840.113556.1.4.319";
 
 const SUCCESS: u32 = 0;
 const SIZE_LIMIT_EXCEEDED: u32 = 4;
@@ -71,7 +71,7 @@ pub(super) async fn all(
         let (mut found, result) = run(ldap, query, left).await?;
         all.entries.append(&mut found.entries);
         all.truncated = found.truncated;
-        let control = result.ctrls.iter().find(|control| control.1.ctype == PAGED);
+        let control = result.ctrls.iter().find(|control| control.1.ctype == PAGED_RESULTS_OID);
         let Some(value) = control.and_then(|control| control.1.val.as_deref()) else { return Ok(all) };
         cookie = page_cookie(value).ok_or(DirectoryError::InvalidResponse("a malformed paging control"))?;
         if cookie.is_empty() || all.truncated {

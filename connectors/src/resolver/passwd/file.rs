@@ -12,7 +12,7 @@ use tessera_core::resolver_failure::FailureCause;
 
 use super::super::ResolverError;
 use super::table::Table;
-use crate::resolver::cause::io_cause;
+use crate::resolver::failure_cause::io_cause;
 
 /// Largest accepted file: 64 MiB, more than half a million users.
 pub const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;

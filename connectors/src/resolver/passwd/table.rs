@@ -7,13 +7,13 @@ use std::sync::{Arc, OnceLock};
 
 use sha2::{Digest, Sha256};
 use tessera_core::facts::SearchTerm;
-use tessera_core::text_file::decode_text;
+use tessera_core::text_encoding::decode_text;
 use tessera_core::user::{UserEntry, UserId};
 use tessera_core::user_input::composed;
 use zeroize::Zeroizing;
 
 use super::super::ANY_FIELD;
-use super::matching::{NumberPattern, TextPattern};
+use super::search_pattern::{NumberPattern, TextPattern};
 
 /// A line is split into at most this many parts, as LinOTP does; the home directory and what follows are not used.
 const FIELDS_MAX: usize = 8;
@@ -253,7 +253,7 @@ impl Table {
         self.skipped
     }
 
-    pub(super) fn shared_logins(&self) -> usize {
+    pub(super) fn ambiguous_logins(&self) -> usize {
         self.shared.len()
     }
 
@@ -443,7 +443,7 @@ mod tests {
             table.find_by_login(login).iter().map(|user| user.user_id.to_string()).collect()
         };
         assert_eq!((ids("alice"), ids("carol")), (vec!["1".to_owned(), "3".to_owned()], vec![]));
-        assert_eq!(table.shared_logins(), 1);
+        assert_eq!(table.ambiguous_logins(), 1);
         assert_eq!(
             table.find_by_uid("3").unwrap().login,
             "alice",

@@ -78,7 +78,7 @@ impl SqlConfig {
             name: definition.name().to_owned(),
             server: Server::read(definition, root_dir)?,
             table: definition.required("Table")?.to_owned(),
-            map: map(definition.required("Map")?)?,
+            map: parse_column_map(definition.required("Map")?)?,
             condition: definition.text("Where").to_owned(),
             limit: definition.limit("Limit")?,
         })
@@ -91,17 +91,17 @@ impl Server {
             "" => UrlParts::default(),
             text => UrlParts::parse(text)?,
         };
-        let given = |from_url: &str, parameter| match from_url {
+        let url_or_param = |from_url: &str, parameter| match from_url {
             "" => decoded(definition.text(parameter)),
             text => decoded(text),
         };
         let dialect = match url.driver.as_str() {
-            "" => driver(definition.required("Driver")?)?,
-            text => driver(text)?,
+            "" => parse_driver(definition.required("Driver")?)?,
+            text => parse_driver(text)?,
         };
-        let host = given(&url.host, "Server");
+        let host = url_or_param(&url.host, "Server");
         let (host, own_port) = split_port(&host);
-        let port = given(&url.port, "Port");
+        let port = url_or_param(&url.port, "Port");
         let port = match if port.is_empty() { own_port } else { &port } {
             "" => dialect.default_port(),
             text => text.parse().map_err(|_| {
@@ -111,7 +111,7 @@ impl Server {
                 )
             })?,
         };
-        let mut database = given(&url.database, "Database");
+        let mut database = url_or_param(&url.database, "Database");
         if dialect == Dialect::Sqlite {
             if database.is_empty() {
                 return Err(DefinitionError::Missing("Database"));
@@ -123,7 +123,7 @@ impl Server {
             host: if host.is_empty() { "localhost" } else { host }.to_owned(),
             port,
             database,
-            user: given(&url.user, "User"),
+            user: url_or_param(&url.user, "User"),
             password: SecretText::new(decoded(definition.secret("Password")?.expose())),
             encryption: Encryption::Preferred,
             ca_certificates: match definition.text("CACERTIFICATE") {
@@ -218,7 +218,7 @@ fn split_port(text: &str) -> (&str, &str) {
 }
 
 /// Maps an SQLAlchemy driver name, such as `mysql+mysqldb`, to its dialect.
-fn driver(text: &str) -> Result<Dialect, DefinitionError> {
+fn parse_driver(text: &str) -> Result<Dialect, DefinitionError> {
     let database = text.split(['+', ':']).next().unwrap_or_default().to_ascii_lowercase();
     match database.as_str() {
         "postgresql" | "postgres" if !text.contains("odbc") => Ok(Dialect::Postgres),
@@ -247,7 +247,7 @@ fn parse_ssl_mode(text: &str) -> Result<Encryption, DefinitionError> {
     })
 }
 
-fn map(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
+fn parse_column_map(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
     let example = "expected a JSON object such as {\"userid\": \"id\", \"username\": \"login\"}";
     let text = text.trim_matches(['\'', '"']);
     let mut map: BTreeMap<String, String> =

@@ -15,7 +15,7 @@ use sqlx::{
 use super::config::{CaCertificates, Encryption, Server};
 use super::dialect::Dialect;
 use super::error::to_failure;
-use super::table::{Row, Statement};
+use super::queries::{Row, Statement};
 
 /// How long to wait for a locked database file.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);

@@ -4,7 +4,7 @@ use sqlx::mysql::MySqlDatabaseError;
 use sqlx::sqlite::SqliteError;
 use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 
-use crate::resolver::cause::{io_failure, tls_cause};
+use crate::resolver::failure_cause::{io_failure, tls_cause};
 
 /// A failed database operation. The messages are for administrators and never contain a password.
 #[derive(Clone, Debug, thiserror::Error)]

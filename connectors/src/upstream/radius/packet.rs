@@ -64,9 +64,9 @@ pub(super) fn decode(packet: &[u8], pending: &PendingRequest<'_>) -> Option<(Rem
         ACCESS_ACCEPT => RemoteReply::Accepted,
         ACCESS_REJECT => RemoteReply::Rejected,
         ACCESS_CHALLENGE => {
-            let message = joined(packet.all(REPLY_MESSAGE), b"\n");
+            let message = join_values(packet.all(REPLY_MESSAGE), b"\n");
             let message = String::from_utf8_lossy(&message).into_owned();
-            RemoteReply::Challenged { state: state_text(&joined(packet.all(STATE), b"")), message }
+            RemoteReply::Challenged { state: state_text(&join_values(packet.all(STATE), b"")), message }
         }
         _ => return None,
     };
@@ -74,7 +74,7 @@ pub(super) fn decode(packet: &[u8], pending: &PendingRequest<'_>) -> Option<(Rem
 }
 
 /// Joins attribute values. A value of maximum length continues in the next attribute, without a separator.
-fn joined(values: impl Iterator<Item = impl AsRef<[u8]>>, separator: &[u8]) -> Vec<u8> {
+fn join_values(values: impl Iterator<Item = impl AsRef<[u8]>>, separator: &[u8]) -> Vec<u8> {
     let mut all = Vec::new();
     let mut is_full = true;
     for value in values {
@@ -89,21 +89,21 @@ fn joined(values: impl Iterator<Item = impl AsRef<[u8]>>, separator: &[u8]) -> V
 }
 
 /// Prefix of a hex-encoded State attribute.
-const HEX: &str = "0x";
+const HEX_PREFIX: &str = "0x";
 
 /// Converts a State attribute to a transaction ID, hex-encoding it unless it is printable.
 fn state_text(state: &[u8]) -> String {
     match std::str::from_utf8(state) {
-        Ok(text) if text.bytes().all(|byte| byte.is_ascii_graphic()) && !text.starts_with(HEX) => {
+        Ok(text) if text.bytes().all(|byte| byte.is_ascii_graphic()) && !text.starts_with(HEX_PREFIX) => {
             text.to_owned()
         }
-        _ => format!("{HEX}{}", HEXLOWER_PERMISSIVE.encode(state)),
+        _ => format!("{HEX_PREFIX}{}", HEXLOWER_PERMISSIVE.encode(state)),
     }
 }
 
 fn state_bytes(text: &str) -> Vec<u8> {
     let from_hex = |digits: &str| HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok();
-    let bytes = text.strip_prefix(HEX).and_then(from_hex).unwrap_or_else(|| text.as_bytes().to_vec());
+    let bytes = text.strip_prefix(HEX_PREFIX).and_then(from_hex).unwrap_or_else(|| text.as_bytes().to_vec());
     bytes.into_iter().take(VALUE_MAX).collect()
 }
 
@@ -173,7 +173,7 @@ mod tests {
             (&["one"], "one"),
             (&[], ""),
         ] {
-            assert_eq!(String::from_utf8(joined(messages.iter(), b"\n")).unwrap(), expected);
+            assert_eq!(String::from_utf8(join_values(messages.iter(), b"\n")).unwrap(), expected);
         }
     }
 

@@ -165,7 +165,7 @@ fn parse_question(text: &str) -> Result<(ChallengeFormat, usize), InvalidSuite> 
         Some('H') => ChallengeFormat::Hexadecimal,
         _ => return Err(InvalidSuite("the challenge format must be QA, QN or QH")),
     };
-    match number(rest.as_str()) {
+    match parse_number(rest.as_str()) {
         Some(length @ 4..=64) if rest.as_str().len() == 2 => {
             Ok((format, usize::try_from(length).unwrap_or_default()))
         }
@@ -186,7 +186,7 @@ fn parse_session(text: &str) -> Result<usize, InvalidSuite> {
 
 /// Parses the part after `T`, such as `20S` or `1H30M`. The default is one minute.
 fn parse_step(text: &str) -> Result<u64, InvalidSuite> {
-    const BAD: InvalidSuite =
+    const INVALID_STEP: InvalidSuite =
         InvalidSuite("the time step must be a number followed by H, M or S, for example T30S");
     if text.is_empty() {
         return Ok(60);
@@ -194,23 +194,23 @@ fn parse_step(text: &str) -> Result<u64, InvalidSuite> {
     let mut seconds: u64 = 0;
     let mut rest = text;
     while !rest.is_empty() {
-        let end = rest.find(|c: char| !c.is_ascii_digit()).ok_or(BAD)?;
-        let (digits, unit) = rest.split_at_checked(end).ok_or(BAD)?;
+        let end = rest.find(|c: char| !c.is_ascii_digit()).ok_or(INVALID_STEP)?;
+        let (digits, unit) = rest.split_at_checked(end).ok_or(INVALID_STEP)?;
         let mut unit = unit.chars();
         let length: u64 = match unit.next().map(|c| c.to_ascii_uppercase()) {
             Some('S') => 1,
             Some('M') => 60,
             Some('H') => 3600,
-            _ => return Err(BAD),
+            _ => return Err(INVALID_STEP),
         };
-        seconds += number(digits).filter(|_| digits.len() <= 2).ok_or(BAD)? * length;
+        seconds += parse_number(digits).filter(|_| digits.len() <= 2).ok_or(INVALID_STEP)? * length;
         rest = unit.as_str();
     }
-    if seconds == 0 { Err(BAD) } else { Ok(seconds) }
+    if seconds == 0 { Err(INVALID_STEP) } else { Ok(seconds) }
 }
 
 /// Parses a number of one or two digits.
-fn number(text: &str) -> Option<u64> {
+fn parse_number(text: &str) -> Option<u64> {
     let plain = matches!(text.len(), 1 | 2) && text.bytes().all(|byte| byte.is_ascii_digit());
     plain.then(|| text.parse().ok()).flatten()
 }

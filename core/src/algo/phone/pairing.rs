@@ -80,20 +80,20 @@ pub struct PairingResponse {
 
 /// Returns the number of the server key pair that a response was encrypted for.
 pub fn partition_of(answer: &str) -> Result<u32, PhoneError> {
-    let bytes = read(answer)?;
+    let bytes = decode_response(answer)?;
     let number = bytes.get(1..5).and_then(|bytes| bytes.first_chunk::<4>()).ok_or(PhoneError::Malformed)?;
     Ok(u32::from_le_bytes(*number))
 }
 
-fn read(answer: &str) -> Result<Vec<u8>, PhoneError> {
-    let bytes = if answer.len() <= RESPONSE_MAX * 2 { base64url::decode(answer) } else { None };
+fn decode_response(response: &str) -> Result<Vec<u8>, PhoneError> {
+    let bytes = if response.len() <= RESPONSE_MAX * 2 { base64url::decode(response) } else { None };
     let bytes = bytes.filter(|bytes| (HEADER_LEN + 16..=RESPONSE_MAX).contains(&bytes.len()));
     bytes.filter(|bytes| bytes.first() == Some(&RESPONSE_VERSION)).ok_or(PhoneError::Malformed)
 }
 
 impl PairingResponse {
     pub fn open(answer: &str, key: &ServerKey) -> Result<Self, PhoneError> {
-        let bytes = read(answer)?;
+        let bytes = decode_response(answer)?;
         let (head, rest) = bytes.split_first_chunk::<5>().ok_or(PhoneError::Malformed)?;
         let (point, sealed) = rest.split_first_chunk::<32>().ok_or(PhoneError::Malformed)?;
         let derived: [u8; 32] = Sha256::digest(*key.shared_secret(point)?).into();

@@ -91,7 +91,7 @@ fn push_pairing_and_challenges_match_vectors() {
     let phone = ServerKey::new(&bytes(0x20)).unwrap();
     assert_eq!((paired.token_id, paired.public_key), (9, *phone.public()));
     assert_eq!((paired.serial.as_str(), paired.address.as_str()), ("KIPT0001ABCD", "DEADBEEF"));
-    let mut ask = PushChallenge {
+    let mut challenge = PushChallenge {
         request: PushContent::Pairing("KIPT0001ABCD"),
         transaction: transaction_number("12345678901234567").unwrap(),
         now: 1_700_000_000,
@@ -99,12 +99,12 @@ fn push_pairing_and_challenges_match_vectors() {
     };
     let login = PushContent::Login { login: "alice", host: "vpn.example.com" };
     let cases = [
-        (ask.request, "12345678901234567", 0xa0, PUSH_FIRST, FIRST_ACCEPT, FIRST_DENY),
+        (challenge.request, "12345678901234567", 0xa0, PUSH_FIRST, FIRST_ACCEPT, FIRST_DENY),
         (login, "12345678901234568", 0xc0, PUSH_LOGIN, LOGIN_ACCEPT, LOGIN_DENY),
     ];
     for (request, transaction, random, expected, accept, deny) in cases {
-        (ask.request, ask.transaction) = (request, transaction_number(transaction).unwrap());
-        let (url, signed) = ask.url("lseqr", &server(), (9, phone.public()), bytes(random)).unwrap();
+        (challenge.request, challenge.transaction) = (request, transaction_number(transaction).unwrap());
+        let (url, signed) = challenge.url("lseqr", &server(), (9, phone.public()), bytes(random)).unwrap();
         assert_eq!(url, expected);
         let signatures = [(accept, Decision::Accept), (deny, Decision::Deny)];
         for (signature, decision) in signatures {

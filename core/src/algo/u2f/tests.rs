@@ -55,7 +55,7 @@ fn verifies_webauthn_assertion() {
     assert_eq!(from_webauthn("https://example.org", &data, &message[5..]), None);
     let expected = ExpectedClientData { challenge: BROWSER_CHALLENGE, facets: &[], app_id };
     assert_eq!(expected.check(&client, &["webauthn.get"]), Ok(()));
-    assert_eq!(expected.check(&client, &["webauthn.create"]), Err(U2fError::Purpose));
+    assert_eq!(expected.check(&client, &["webauthn.create"]), Err(U2fError::WrongOperation));
     assert_eq!(
         ExpectedClientData { challenge: "AA", ..expected }.check(&client, &["webauthn.get"]),
         Err(U2fError::Challenge)

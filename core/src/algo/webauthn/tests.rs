@@ -85,7 +85,7 @@ const fn requirements(challenge: &[u8]) -> Requirements<'_> {
 }
 
 /// Registers the credential and returns its public key and status.
-fn registered(ceremony: &Ceremony) -> (Vec<u8>, AuthenticatorStatus) {
+fn register(ceremony: &Ceremony) -> (Vec<u8>, AuthenticatorStatus) {
     let object = bytes(ceremony.object);
     let challenge = [ceremony.challenge; 32];
     let credential =
@@ -99,7 +99,7 @@ fn registered(ceremony: &Ceremony) -> (Vec<u8>, AuthenticatorStatus) {
 #[test]
 fn accepts_browser_responses() {
     for ceremony in &CEREMONIES {
-        let (key, report) = registered(ceremony);
+        let (key, report) = register(ceremony);
         let expected =
             AuthenticatorStatus { counter: 1, is_verified: true, may_be_backed_up: true, is_backed_up: true };
         assert_eq!(report, expected);
@@ -115,7 +115,7 @@ fn accepts_browser_responses() {
 #[test]
 fn rejects_tampered_responses() {
     for ceremony in &CEREMONIES {
-        let (key, _) = registered(ceremony);
+        let (key, _) = register(ceremony);
         let (data, signature) = (bytes(ceremony.data), bytes(ceremony.signature));
         let challenge = [ceremony.challenge; 32];
         let expected = requirements(&challenge);
@@ -141,7 +141,7 @@ fn rejects_tampered_responses() {
             login(Requirements { challenge: &[9; 32], ..expected }, client, &data),
             WebauthnError::Challenge
         );
-        assert_eq!(login(expected, ceremony.create, &data), WebauthnError::Purpose);
+        assert_eq!(login(expected, ceremony.create, &data), WebauthnError::WrongOperation);
         assert_eq!(login(expected, &client.replace("false", "true"), &data), WebauthnError::Origin);
         assert_eq!(login(expected, &client.replace("https", "http"), &data), WebauthnError::Origin);
         assert_eq!(login(expected, "{}", &data), WebauthnError::ClientData);
@@ -184,7 +184,7 @@ proptest! {
     fn rejects_corrupted_input(index in 0_usize..2000, bits in 1_u8.., which in 0_usize..3, cut in 0_usize..2000) {
         let ceremony = &CEREMONIES[which];
         let challenge = [ceremony.challenge; 32];
-        let (key, _) = registered(ceremony);
+        let (key, _) = register(ceremony);
         let mut object = bytes(ceremony.object);
         let length = object.len();
         object[index % length] ^= bits;

@@ -8,8 +8,8 @@ use super::Column;
 enum Token {
     /// A byte, in lower case if it is an ASCII letter.
     Byte(u8),
-    One,
-    Many,
+    AnyChar,
+    AnyString,
 }
 
 /// A wildcard pattern that ignores ASCII case.
@@ -25,8 +25,8 @@ impl Pattern {
     #[must_use]
     pub fn like(text: &str) -> Self {
         Self::new(text, |byte| match byte {
-            b'%' => Token::Many,
-            b'_' => Token::One,
+            b'%' => Token::AnyString,
+            b'_' => Token::AnyChar,
             other => Token::Byte(other.to_ascii_lowercase()),
         })
     }
@@ -35,7 +35,7 @@ impl Pattern {
     #[must_use]
     pub fn glob(text: &str) -> Self {
         Self::new(text, |byte| match byte {
-            b'*' => Token::Many,
+            b'*' => Token::AnyString,
             other => Token::Byte(other.to_ascii_lowercase()),
         })
     }
@@ -58,14 +58,14 @@ impl Pattern {
     }
 
     /// Returns the prefix length in bytes if the pattern is a plain prefix match.
-    pub(super) fn prefix(&self) -> Option<usize> {
+    pub(super) fn prefix_len(&self) -> Option<usize> {
         let (last, before) = self.tokens.split_last()?;
         let plain = before.iter().all(|token| matches!(token, Token::Byte(_)));
-        (*last == Token::Many && plain).then_some(before.len())
+        (*last == Token::AnyString && plain).then_some(before.len())
     }
 
     /// Returns the longest run without wildcards.
-    fn longest_part(&self) -> Vec<u8> {
+    fn longest_literal(&self) -> Vec<u8> {
         let parts = self.tokens.split(|token| !matches!(token, Token::Byte(_)));
         let longest = parts.max_by_key(|part| part.len()).unwrap_or_default();
         let byte = |token: &Token| if let Token::Byte(byte) = token { Some(*byte) } else { None };
@@ -74,12 +74,12 @@ impl Pattern {
 
     /// Marks the strings that match; see [`Condition::select`]. `texts` must be ASCII-lowercased.
     fn select(&self, texts: &str, ends: &[u32], selected: &mut [bool]) {
-        let part = self.longest_part();
+        let part = self.longest_literal();
         let finder = Finder::new(&part);
         let find = |from| Some(from + finder.find(texts.as_bytes().get(from..)?)?);
         // For a `%literal%` pattern, finding the literal is sufficient.
         let has_surrounding_wildcards = self.tokens.len() == part.len() + 2
-            && matches!(self.tokens.as_slice(), [Token::Many, .., Token::Many]);
+            && matches!(self.tokens.as_slice(), [Token::AnyString, .., Token::AnyString]);
         let mut begin = 0;
         let mut next = find(0);
         for (end, selected) in ends.iter().zip(selected) {
@@ -108,7 +108,7 @@ impl Pattern {
             let byte = text.get(at);
             match (self.tokens.get(token), byte) {
                 (None, None) => return true,
-                (Some(Token::Many), _) => {
+                (Some(Token::AnyString), _) => {
                     token += 1;
                     if token == self.tokens.len() {
                         return true;
@@ -116,7 +116,7 @@ impl Pattern {
                     backtrack = Some((token, at));
                     continue;
                 }
-                (Some(Token::One), Some(_)) => {
+                (Some(Token::AnyChar), Some(_)) => {
                     token += 1;
                     at = next_character(text, at);
                     continue;
@@ -126,7 +126,7 @@ impl Pattern {
                     at += 1;
                     continue;
                 }
-                (Some(Token::One | Token::Byte(_)) | None, _) => {}
+                (Some(Token::AnyChar | Token::Byte(_)) | None, _) => {}
             }
             match backtrack {
                 Some((resume_token, start)) if start < text.len() => {
@@ -141,8 +141,8 @@ impl Pattern {
 
 /// Returns the position after the character at `at`.
 fn next_character(text: &[u8], at: usize) -> usize {
-    let continued = |byte: &&u8| **byte & 0xc0 == 0x80;
-    at + 1 + text.iter().skip(at + 1).take_while(continued).count()
+    let is_continuation = |byte: &&u8| **byte & 0xc0 == 0x80;
+    at + 1 + text.iter().skip(at + 1).take_while(is_continuation).count()
 }
 
 /// A column that has to match one of several patterns.

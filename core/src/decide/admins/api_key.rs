@@ -10,7 +10,7 @@ use std::sync::Arc;
 use data_encoding::BASE32_NOPAD;
 use sha2::{Digest as _, Sha256};
 
-use super::accounts::{audit_name, validate_name};
+use super::local_accounts::{audit_name, validate_name};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -37,7 +37,7 @@ pub const SCOPES: [&str; 10] = [
 /// The realm under which API keys appear in the audit log and in policies.
 pub const REALM: &str = "api-keys";
 const PREFIX: &str = "tsk";
-const READ: &str = ":read";
+const READ_SUFFIX: &str = ":read";
 const SECRET_BYTES: usize = 32;
 /// Longer than any sensible key lifetime, but small enough not to overflow a timestamp.
 const LIFETIME_SECONDS_MAX: u64 = 20 * 365 * 86_400;
@@ -108,7 +108,8 @@ fn parse_scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
     let mut scopes: Vec<String> = words.map(str::to_lowercase).collect();
     scopes.sort();
     scopes.dedup();
-    let unknown = scopes.iter().find(|scope| !SCOPES.contains(&scope.strip_suffix(READ).unwrap_or(scope)));
+    let unknown =
+        scopes.iter().find(|scope| !SCOPES.contains(&scope.strip_suffix(READ_SUFFIX).unwrap_or(scope)));
     if unknown.is_some() || scopes.is_empty() {
         let problem =
             format!("expected one or more of {}, each optionally followed by :read", SCOPES.join(", "));
@@ -185,7 +186,7 @@ impl VerifiedApiKey {
     /// Returns true if the key's scopes allow a read or write in the given API area.
     #[must_use]
     pub fn allows(&self, area: &str, is_write: bool) -> bool {
-        self.record.scopes.iter().any(|scope| match scope.strip_suffix(READ) {
+        self.record.scopes.iter().any(|scope| match scope.strip_suffix(READ_SUFFIX) {
             Some(readable) => readable == area && !is_write,
             None => **scope == *area,
         })

@@ -1,6 +1,6 @@
 //! `tools/setPassword`: lets administrators change their own password. It requires the old password but no permission.
 
-use super::accounts::{put_admin, validate_password};
+use super::local_accounts::{put_admin, validate_password};
 use super::session::AdminLogin;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};

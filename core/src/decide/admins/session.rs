@@ -5,10 +5,10 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
-use super::accounts::audit_name;
-use super::sign_out::next_time;
+use super::end_all_sessions::next_timestamp;
+use super::local_accounts::audit_name;
 use crate::context::{Context, Request};
-use crate::decide::directory::account::BlockReason;
+use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::prefetch_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
 use crate::decide::pin::is_unreadable;
@@ -114,7 +114,7 @@ impl AdminLogin {
         if is_local_admins(spec) {
             let user_id = UserId::from(self.login.as_str());
             let owner = Owner { resolver: spec.clone(), user_id: user_id.clone() };
-            let at = next_time(cx, &owner);
+            let at = next_timestamp(cx, &owner);
             cx.subjects.insert(LoginSubject::User(owner));
             let administrator = Administrator {
                 login: self.login.clone(),
@@ -132,11 +132,11 @@ impl AdminLogin {
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         cx.subjects.insert(LoginSubject::User(owner.clone()));
-        if let Some(block_reason) = BlockReason::of_entry(cx, &entry) {
+        if let Some(block_reason) = BlockReason::from_entry(cx, &entry) {
             block_reason.record(cx);
             return Ok(None);
         }
-        let at = next_time(cx, &owner);
+        let at = next_timestamp(cx, &owner);
         // Read this before checking the password. If the password changes in between, the session then ends immediately
         // instead of surviving the change.
         let credential = credential(cx, &owner)?;
@@ -255,7 +255,7 @@ impl Request for RevalidateAdmin {
                 return Ok(AdminStatus::Gone);
             }
             Ok(UserLookup::Unavailable) => return Ok(AdminStatus::Unknown),
-            Ok(UserLookup::Entry(entry)) if BlockReason::of_entry(cx, &entry).is_some() => {
+            Ok(UserLookup::Entry(entry)) if BlockReason::from_entry(cx, &entry).is_some() => {
                 return Ok(AdminStatus::Gone);
             }
             Ok(UserLookup::Entry(entry)) => entry,
@@ -275,8 +275,11 @@ impl Request for RevalidateAdmin {
 /// Returns a value that changes with the user ID and, if the resolver can detect it, with the password.
 fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
-    let mark = cx.ask(Question::PasswordFingerprint { resolver, user_id: owner.user_id.clone() })?.hash()?;
-    Ok(mark.ok().map(|mark| SecretText::new(format!("{}\n{}", mark.expose(), owner.user_id))))
+    let fingerprint =
+        cx.ask(Question::PasswordFingerprint { resolver, user_id: owner.user_id.clone() })?.hash()?;
+    Ok(fingerprint
+        .ok()
+        .map(|fingerprint| SecretText::new(format!("{}\n{}", fingerprint.expose(), owner.user_id))))
 }
 
 /// Returns the key that signs session tokens, or `None` before bootstrap has completed.
@@ -396,8 +399,9 @@ mod tests {
         let expires_at = state.now.plus_seconds(1800);
         state.run(&RevokeSession { jti: "a".into(), expires_at }).unwrap();
         assert!(is_revoked(&state, "a") && !is_revoked(&state, "b"));
-        let removal =
-            crate::decide::cluster::janitor::RemoveExpired { keys: vec![Key::Revocation("a".into())] };
+        let removal = crate::decide::cluster::expired_records::RemoveExpired {
+            keys: vec![Key::Revocation("a".into())],
+        };
         assert_eq!(state.run(&removal), Ok(0));
         state.now = expires_at;
         assert_eq!(state.run(&removal), Ok(1));
@@ -415,7 +419,8 @@ mod tests {
         let before = fingerprint(&state, &root()).unwrap();
         assert_eq!(before.len(), 16);
         let login = Some("root".to_owned());
-        let change = super::super::accounts::SetAdminPassword { login, password: Some("another one".into()) };
+        let change =
+            super::super::local_accounts::SetAdminPassword { login, password: Some("another one".into()) };
         state.run(&change).unwrap();
         assert!(fingerprint(&state, &root()).is_some_and(|after| after != before));
         assert_eq!(fingerprint(&state, &Administrator { login: "eve".to_owned(), ..root() }), None);
@@ -459,7 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn the_signing_key_opens_with_the_cluster_key_only() {
+    fn signing_key_requires_the_cluster_key() {
         let mut state = TestState::new();
         assert_eq!(signing_key(&state, &state.keyring), Ok(None));
         state.run(&Bootstrap::default()).unwrap();

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{ChallengeReply, ChallengedToken, StoredChallenge, is_expired, of_serial, of_token, origin};
+use super::{
+    ChallengeReply, ChallengedToken, StoredChallenge, all_for_token, is_expired, origin, unexpired_for_token,
+};
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::messages::outbox::Trigger;
@@ -129,7 +131,8 @@ fn reuse_open_challenge(
     let is_in_cooldown = |found: &StoredChallenge| {
         found.record.open && now < found.record.created_at.plus_seconds(seconds.into())
     };
-    let earlier = of_token(cx, &target.serial, &target.token, None).into_iter().find(is_in_cooldown)?;
+    let earlier =
+        unexpired_for_token(cx, &target.serial, &target.token, None).into_iter().find(is_in_cooldown)?;
     cx.view.put(Key::Challenge(id.clone()), Record::Challenge(earlier.record));
     let attributes = vec![
         ("info", Attribute::Text("challenge already submitted".to_owned())),
@@ -149,7 +152,7 @@ fn evict_excess(cx: &mut Context<'_>, target: &TokenToChallenge, auth: AuthConte
     let mut open: BTreeMap<TransactionId, Vec<StoredChallenge>> = BTreeMap::new();
     for key in tokens {
         let Key::Token(serial) = key else { continue };
-        for found in of_serial(cx, &serial).into_iter().filter(|found| found.record.open) {
+        for found in all_for_token(cx, &serial).into_iter().filter(|found| found.record.open) {
             open.entry(transaction_root(&found.id)).or_default().push(found);
         }
     }
@@ -165,7 +168,7 @@ fn evict_excess(cx: &mut Context<'_>, target: &TokenToChallenge, auth: AuthConte
                 !is_expired(&configuration.settings, &token, &found.record, cx.facts.now)
             })
         });
-        (is_live, !origin::is_from(cx, root, auth), challenges.first().map(|found| found.created))
+        (is_live, !origin::is_opened_by(cx, root, auth), challenges.first().map(|found| found.created))
     });
     for (root, challenges) in open.into_iter().take(excess) {
         challenges.into_iter().for_each(|found| cx.view.delete(Key::Challenge(found.id)));

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use super::{ChallengeReply, StoredChallenge, of_token};
+use super::{ChallengeReply, StoredChallenge, unexpired_for_token};
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::AuthContext;
 use crate::record::{
@@ -36,11 +36,11 @@ pub(super) fn bind(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthConte
     if format_level(cx) < GUARDS_LEVEL {
         return;
     }
-    let ends = reply
+    let expiries = reply
         .tokens()
         .iter()
         .filter_map(|token| cx.view.get(&Key::Challenge(token.transaction_id.clone()))?.expires_at());
-    let Some(end) = ends.max() else { return };
+    let Some(end) = expiries.max() else { return };
     let origin = ChallengeOriginV1 {
         entry: auth.entry,
         user: auth.user.map(|user| (user.owner.clone(), user.realm.clone())),
@@ -55,8 +55,8 @@ pub(super) fn bind(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthConte
 
 /// Removes the origin of a transaction whose open challenges were removed.
 pub(super) fn remove(cx: &mut Context<'_>, root: TransactionId) {
-    let left = cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone()));
-    if load(cx, &root).is_some() && left.iter().all(|key| cx.view.get(key).is_none()) {
+    let remaining = cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone()));
+    if load(cx, &root).is_some() && remaining.iter().all(|key| cx.view.get(key).is_none()) {
         cx.view.delete(Key::ChallengeOrigin(root));
     }
 }
@@ -79,7 +79,7 @@ pub(crate) fn answerable(
     (serial, token): (&Serial, &TokenV1),
     transaction: Option<&str>,
 ) -> Vec<StoredChallenge> {
-    let mut found = of_token(cx, serial, token, transaction);
+    let mut found = unexpired_for_token(cx, serial, token, transaction);
     found.retain(|challenge| {
         let Some(origin) = load(cx, &challenge.id) else { return true };
         // Without a transaction, the request carries both PIN and code, which is a complete credential. Some
@@ -110,7 +110,7 @@ pub(crate) fn may_poll(cx: &mut Context<'_>, id: &TransactionId, auth: AuthConte
 }
 
 /// Returns true if the challenge was opened by the same client from the same address.
-pub(crate) fn is_from(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
+pub(crate) fn is_opened_by(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
     load(cx, id).is_none_or(|origin| is_same_caller(&origin, auth) && *origin.client == *auth.client)
 }
 

@@ -3,7 +3,7 @@
 use zeroize::Zeroizing;
 
 use crate::audit::HistoryRow;
-use crate::audit::seal::SealV1;
+use crate::audit::signature::SealV1;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::cluster_secret;
 use crate::decide::stored::secrets::put_cluster_secret;
@@ -13,32 +13,32 @@ use crate::secret::{Keyring, SealError};
 use crate::state::StateRead;
 
 /// Name of the cluster secret: the 32 bytes an Ed25519 key pair is derived from (RFC 8032 section 5.1.5).
-const SEAL_KEY: &str = "audit-signing-key";
+const SECRET_NAME: &str = "audit-signing-key";
 
 /// Returns the audit log's signing secret, or `None` before bootstrap has completed.
 pub fn signing_secret(
     state: &dyn StateRead,
     keyring: &Keyring,
 ) -> Result<Option<Zeroizing<Vec<u8>>>, SealError> {
-    cluster_secret(state, keyring, SEAL_KEY)
+    cluster_secret(state, keyring, SECRET_NAME)
 }
 
 pub(crate) fn generate_signing_secret(cx: &mut Context<'_>) -> Result<(), Stop> {
     let secret = Zeroizing::new(cx.random.bytes::<32>());
-    put_cluster_secret(cx, SEAL_KEY, secret.as_slice())
+    put_cluster_secret(cx, SECRET_NAME, secret.as_slice())
 }
 
 /// Appends a signature made by the leader to the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AddSeal(pub SealV1);
+pub struct AppendSignature(pub SealV1);
 
-impl Request for AddSeal {
+impl Request for AppendSignature {
     type Reply = ();
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         // This read is a precondition, because the signature is useless if the secret has since been replaced.
-        if cx.view.get(&Key::ClusterSecret(SEAL_KEY.into())).is_none() {
+        if cx.view.get(&Key::ClusterSecret(SECRET_NAME.into())).is_none() {
             return Err(Refusal::Other("the audit log has no signing key".to_owned()).into());
         }
         cx.history.push(HistoryRow::Seal(self.0.clone()));
@@ -56,10 +56,10 @@ mod tests {
     fn a_signature_is_a_row_that_changes_no_record() {
         let mut state = TestState::new();
         let seal = SealV1 { at: state.now, number: 1, hash: [1; 32], signature: Box::default() };
-        assert!(state.run(&AddSeal(seal.clone())).is_err());
+        assert!(state.run(&AppendSignature(seal.clone())).is_err());
         state.run(&Bootstrap::default()).unwrap();
         assert_eq!(signing_secret(&state, &state.keyring).unwrap().map(|secret| secret.len()), Some(32));
-        let txn = state.decide(&AddSeal(seal.clone())).txn;
+        let txn = state.decide(&AppendSignature(seal.clone())).txn;
         assert_eq!((txn.history, txn.writes), (vec![HistoryRow::Seal(seal)], Vec::new()));
     }
 }

@@ -1,6 +1,6 @@
 //! Initializes a new cluster.
 
-use crate::decide::admins::accounts::put_admin;
+use crate::decide::admins::local_accounts::put_admin;
 use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
@@ -8,7 +8,7 @@ use super::upgrade;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::{SIGNING_KEY, cluster_secret};
 use crate::decide::stored::secrets::put_cluster_secret;
-use crate::decide::stored::settings::{set_plain, stamp};
+use crate::decide::stored::settings::{mark_modified, set_plain};
 use crate::decision::Stop;
 use crate::record::{Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
@@ -115,7 +115,7 @@ impl Request for Bootstrap {
         put_cluster_secret(cx, SIGNING_KEY, &signing_key)?;
         generate_signing_secret(cx)?;
         put_cluster_secret(cx, KEY_CHECK, KEY_CHECK_TEXT)?;
-        stamp(cx);
+        mark_modified(cx);
         Ok(true)
     }
 }

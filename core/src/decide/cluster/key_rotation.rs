@@ -21,7 +21,7 @@ use crate::state::StateRead;
 use crate::txn::Revision;
 
 /// Stored PIN keys are named with this prefix followed by the cluster key ID.
-const PIN_KEY: &str = "pin-key-";
+const PIN_KEY_PREFIX: &str = "pin-key-";
 
 pub(crate) fn key_check() -> Key {
     Key::ClusterSecret(KEY_CHECK.into())
@@ -50,7 +50,7 @@ impl Request for SwitchKey {
         if from != self.to {
             let text = cx.facts.keyring.open(Purpose::Cluster, KEY_CHECK, &check.secret)?;
             self.store(cx, KEY_CHECK, &text)?;
-            let name = format!("{PIN_KEY}{}", from.0);
+            let name = format!("{PIN_KEY_PREFIX}{}", from.0);
             let stored = cx.view.get(&Key::ClusterSecret(name.as_str().into())).is_some();
             if let Some(bytes) = cx.facts.keyring.pin_key(from).filter(|_| !stored) {
                 self.store(cx, &name, bytes)?;
@@ -64,7 +64,7 @@ impl Request for SwitchKey {
 impl SwitchKey {
     fn store(self, cx: &mut Context<'_>, name: &str, secret: &[u8]) -> Result<(), SealError> {
         let nonce = cx.random.bytes();
-        let secret = cx.facts.keyring.seal_under(self.to, Purpose::Cluster, name, secret, nonce)?;
+        let secret = cx.facts.keyring.seal_with_key(self.to, Purpose::Cluster, name, secret, nonce)?;
         let record = Record::ClusterSecret(Arc::new(ClusterSecretV1 { secret }));
         cx.view.put(Key::ClusterSecret(name.into()), record);
         Ok(())
@@ -107,7 +107,7 @@ impl Request for Reseal {
                     return Ok(None);
                 };
                 resealed.done += 1;
-                keyring.seal_under(current, purpose, identity, &secret, random.bytes()).map(Some)
+                keyring.seal_with_key(current, purpose, identity, &secret, random.bytes()).map(Some)
             })?;
             if let Some(fresh) = fresh {
                 cx.view.put(key.clone(), fresh);
@@ -142,7 +142,7 @@ pub fn sync_keyring(state: &dyn StateRead, keyring: &mut Keyring) -> Result<(), 
         return Err(SealError::UnknownKey(current));
     }
     for (id, secret) in stored_pin_keys(state) {
-        let name = format!("{PIN_KEY}{}", id.0);
+        let name = format!("{PIN_KEY_PREFIX}{}", id.0);
         let bytes = keyring.open(Purpose::Cluster, &name, &secret.secret)?;
         let bytes: &[u8; 32] =
             bytes.as_slice().try_into().map_err(|_| SealError::Corrupt(secret.secret.key))?;
@@ -153,9 +153,9 @@ pub fn sync_keyring(state: &dyn StateRead, keyring: &mut Keyring) -> Result<(), 
 
 fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> {
     let mut found = Vec::new();
-    state.scan(&Key::ClusterSecret(PIN_KEY.into()), &mut |key, slot| {
+    state.scan(&Key::ClusterSecret(PIN_KEY_PREFIX.into()), &mut |key, slot| {
         let Key::ClusterSecret(name) = key else { return ControlFlow::Break(()) };
-        let Some(number) = name.strip_prefix(PIN_KEY) else { return ControlFlow::Break(()) };
+        let Some(number) = name.strip_prefix(PIN_KEY_PREFIX) else { return ControlFlow::Break(()) };
         if let (Ok(id), Record::ClusterSecret(secret)) = (number.parse(), &slot.record) {
             found.push((KeyId(id), secret.clone()));
         }
@@ -201,29 +201,29 @@ impl ClusterKeyUsage {
     /// Computes key usage with a full scan.
     #[must_use]
     pub fn of(state: &dyn StateRead) -> Self {
-        let mut found = Self {
+        let mut usage = Self {
             pin_keys: stored_pin_keys(state).into_iter().map(|(id, _)| id).collect(),
             ..Self::default()
         };
         let mut count = |key: &Key, record: &Record| {
             // `reseal` is used only to visit the secrets, so it cannot fail.
             let _ = record.reseal(key, &mut |_, _, sealed| {
-                *found.sealed.entry(sealed.key).or_default() += 1;
+                *usage.sealed.entry(sealed.key).or_default() += 1;
                 Ok::<_, std::convert::Infallible>(None)
             });
             if let Some(hash) = record.pin_hash() {
-                *found.pins.entry(hash.key).or_default() += 1;
+                *usage.pins.entry(hash.key).or_default() += 1;
             }
         };
         state.scan(&Key::Token("".into()), &mut |key, slot| {
             count(key, &slot.record);
             ControlFlow::Continue(())
         });
-        found
+        usage
     }
 
     /// Returns the keys that the state still depends on.
-    pub fn needed(&self) -> impl Iterator<Item = KeyId> {
+    pub fn required_keys(&self) -> impl Iterator<Item = KeyId> {
         let hashed = self.pins.keys().filter(|id| !self.pin_keys.contains(id));
         let mut needed: Vec<KeyId> = self.sealed.keys().chain(hashed).copied().collect();
         needed.sort_unstable();

@@ -73,7 +73,7 @@ impl Request for Restore {
         }
         if let Some(counters) = self.advance {
             for (serial, token) in tokens {
-                advance(cx, &serial, &token, counters, &mut restored);
+                advance_counter(cx, &serial, &token, counters, &mut restored);
             }
         }
         let signing_key: [u8; 32] = cx.random.bytes();
@@ -120,7 +120,7 @@ const fn survives_restore(key: &Key) -> bool {
     }
 }
 
-fn advance(
+fn advance_counter(
     cx: &mut Context<'_>,
     serial: &Serial,
     token: &TokenV1,
@@ -217,7 +217,7 @@ mod tests {
 
     /// RFC 6238 appendix B, SHA-1, six digits: times 1111111109 and 1111111111 are consecutive steps of 30 s.
     #[test]
-    fn all_time_steps_up_to_the_restore_are_spent() {
+    fn restore_invalidates_past_totp_steps() {
         let mut state = state();
         state.now = UnixMillis::from_seconds(1_111_111_109);
         let before = state.usage("T1").next_counter;
@@ -231,7 +231,7 @@ mod tests {
 
     /// Uses OTPs from two ten-second slots.
     #[test]
-    fn all_slots_of_a_motp_token_up_to_the_restore_are_spent() {
+    fn restore_invalidates_past_motp_slots() {
         let mut state = TestState::with_users();
         state.run(&Bootstrap::default()).unwrap();
         let mut init = Init {

@@ -3,19 +3,19 @@
 //! The leader runs each migration once, when no member writes the old format any more. [`Key::Upgrades`] lists the
 //! completed ones.
 
-mod realms;
+mod token_realms;
 
 use std::sync::Arc;
 
-pub use realms::{
-    ASSIGNING_LOGIN_PATTERNS, CALLS, FixTokenRealms, RealmEvidence, RealmFixCounts, RealmOrigin,
-    in_several_realms,
+pub use token_realms::{
+    ASSIGNING_LOGIN_PATTERNS, FixTokenRealms, REALM_ACTIONS, RealmEvidence, RealmFixCounts, RealmOrigin,
+    multi_realm_tokens,
 };
 
 use crate::audit::AuditRowV1;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::rights::lost_by_upgrade;
+use crate::decide::rights::lost_access_warnings;
 use crate::decide::system::policy::seal;
 use crate::decision::Stop;
 use crate::record::{IndexKey, Key, PolicyV1, Record, TokenType, UpgradesV1};
@@ -134,7 +134,7 @@ impl Request for ReportLostRights {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if complete(cx, RIGHTS) {
-            let messages = lost_by_upgrade(&cx.view.configuration().policies);
+            let messages = lost_access_warnings(&cx.view.configuration().policies);
             let row = |text: String| AuditRowV1 { action_detail: text.into(), ..AuditRowV1::default() };
             cx.rows.extend(messages.into_iter().map(row));
         }
@@ -181,16 +181,16 @@ mod tests {
             let url = InfoValue::Text("https://me:geheim@otp.example".into());
             token.info.insert("remote.server".into(), url);
         });
-        let is_clear = |state: &TestState| {
+        let has_plaintext = |state: &TestState| {
             let policy = state.record(&Key::Policy("out".into())).unwrap().record;
             [format!("{policy:?}"), format!("{:?}", state.token("REMOTE"))]
                 .map(|text| text.contains("geheim"))
         };
-        assert_eq!(is_clear(&state), [true, true]);
+        assert_eq!(has_plaintext(&state), [true, true]);
         let request = SealUrls { keys: records_with_urls(&state) };
         assert_eq!(request.keys.len(), 3, "other token types have no URL");
         assert_eq!(state.run(&request), Ok(2));
-        assert_eq!(is_clear(&state), [false, false]);
+        assert_eq!(has_plaintext(&state), [false, false]);
         assert_eq!(state.run(&request), Ok(0));
     }
 

@@ -105,8 +105,8 @@ impl UserParams {
         if self.user.is_empty() {
             return None;
         }
-        let sent = self.realm();
-        let (login, realm) = match sent {
+        let realm_param = self.realm();
+        let (login, realm) = match realm_param {
             Some(realm) => (self.user.as_str(), Some(realm)),
             None if split_at_sign => split_login(&self.user),
             None => (self.user.as_str(), None),
@@ -116,7 +116,7 @@ impl UserParams {
             login: login.trim(),
             realm,
             resolver: self.resolver(),
-            has_realm_param: sent.is_some(),
+            has_realm_param: realm_param.is_some(),
         })
     }
 }
@@ -150,14 +150,14 @@ impl KnownUser {
     #[must_use]
     pub fn new(entry: Arc<UserEntry>, owner: Owner, realm: RealmName, submitted: &str) -> Self {
         let login = if entry.login.is_empty() { submitted } else { &entry.login }.to_owned();
-        let folded = entry.ignores_case.then(|| login.to_lowercase());
-        let realm_typed = realm.as_str().to_owned();
+        let lowercase_login = entry.ignores_case.then(|| login.to_lowercase());
+        let display_realm = realm.as_str().to_owned();
         Self {
             login,
             submitted_login: submitted.to_owned(),
-            lowercase_login: folded,
+            lowercase_login,
             realm,
-            display_realm: realm_typed,
+            display_realm,
             owner,
             aliases: Vec::new(),
             entry,
@@ -180,7 +180,7 @@ impl KnownUser {
     }
 
     /// Returns true if `owner` is this user, in any resolver that matched.
-    pub(crate) fn is(&self, owner: &Owner) -> bool {
+    pub(crate) fn matches_owner(&self, owner: &Owner) -> bool {
         self.owners().any(|own| own == owner)
     }
 
@@ -221,28 +221,28 @@ pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolut
         Some(name) => Some(RealmName::normalized(name)),
         None => configuration.settings.default_realm(),
     };
-    let mut identified = find(cx, &configuration, &parsed, realm)?;
-    if matches!(identified, UserResolution::Unknown(_))
+    let mut resolution = find(cx, &configuration, &parsed, realm)?;
+    if matches!(resolution, UserResolution::Unknown(_))
         && let Some(second) = parsed.resplit()
     {
         let realm =
             second.realm.map(RealmName::normalized).filter(|name| configuration.realms.contains_key(name));
         if realm.is_some() {
-            identified = find(cx, &configuration, &second, realm)?;
+            resolution = find(cx, &configuration, &second, realm)?;
         }
     }
-    audit_user(cx, &identified);
-    Ok(identified)
+    audit_user(cx, &resolution);
+    Ok(resolution)
 }
 
 /// Records the canonical login name, which audit searches use, and also the submitted spelling if it differs.
-fn audit_user(cx: &mut Context<'_>, identified: &UserResolution) {
-    if let UserResolution::Known(user) = identified
+fn audit_user(cx: &mut Context<'_>, resolution: &UserResolution) {
+    if let UserResolution::Known(user) = resolution
         && composed(&user.submitted_login) != user.login
     {
         cx.note(&format!("login typed as '{}'", user.submitted_login));
     }
-    let (login, realm) = match identified {
+    let (login, realm) = match resolution {
         UserResolution::NoUser => return,
         UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => (&user.login, user.realm.as_ref()),
         UserResolution::Known(user) => (&user.login, Some(&user.realm)),
@@ -259,8 +259,8 @@ fn find(
     realm: Option<RealmName>,
 ) -> Result<UserResolution, Stop> {
     let realm = realm.or_else(|| realm_of_resolver(configuration, parsed.resolver?));
-    let named = |realm| RequestUser { login: composed(parsed.login).into_owned(), realm };
-    let unknown = |realm| UserResolution::Unknown(named(realm));
+    let request_user = |realm| RequestUser { login: composed(parsed.login).into_owned(), realm };
+    let unknown = |realm| UserResolution::Unknown(request_user(realm));
     let Some(name) = realm else { return Ok(unknown(None)) };
     let Some(record) = configuration.realms.get(&name).filter(|_| !parsed.login.is_empty()) else {
         return Ok(unknown(Some(name)));
@@ -279,12 +279,12 @@ fn find(
             LoginMatch::One(UserLookup::Entry(entry)) => entry,
             LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable) => continue,
             // The caller could be any of the users with this name.
-            LoginMatch::Ambiguous => return Ok(UserResolution::Ambiguous(named(Some(name)))),
+            LoginMatch::Ambiguous => return Ok(UserResolution::Ambiguous(request_user(Some(name)))),
         };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         if let Some((earlier, _)) = found.replace((owner, entry)) {
             if found.as_ref().is_some_and(|(now, _)| now.user_id != earlier.user_id) {
-                return Ok(UserResolution::Ambiguous(named(Some(name))));
+                return Ok(UserResolution::Ambiguous(request_user(Some(name))));
             }
             aliases.push(earlier);
         }

@@ -19,11 +19,11 @@
 //! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
 //! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
 
+mod challenge_types;
 mod forward_target;
 mod input;
 mod outcome;
-mod phone;
-mod preference;
+mod push;
 mod replay;
 mod state;
 mod upstream;
@@ -31,7 +31,7 @@ mod upstream;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::exhausted::retire;
+use super::expired_tokens::retire;
 use super::validate::{UsedToken, Verdict};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
@@ -40,10 +40,10 @@ use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
-use crate::decide::directory::account;
+use crate::decide::directory::account_status;
 use crate::decide::pin::{PinCheck, Split};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
-use crate::decide::usage::{last_access, lock};
+use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Answer;
 use crate::policy::value::OtpPinMode;
@@ -55,9 +55,9 @@ use crate::token::{
 };
 use crate::user::Serial;
 
+use challenge_types::ChallengeTypes;
 pub(crate) use input::LoginInput;
 pub(crate) use outcome::append_audit_detail;
-use preference::ChallengeTypes;
 use state::{CandidateToken, CheckResult, CheckedToken, Interruption};
 
 /// Returns true if the request supplies data for a challenge.
@@ -72,9 +72,9 @@ pub(crate) fn check_tokens(
     serials: &[Serial],
 ) -> Result<Verdict, Stop> {
     if login.auth.user.is_none() {
-        serials.iter().for_each(|serial| cx.note_login_with(serial));
+        serials.iter().for_each(|serial| cx.note_login_token(serial));
     }
-    let Some(serials) = account::allowed_tokens(cx, login.auth.user, serials)? else {
+    let Some(serials) = account_status::allowed_tokens(cx, login.auth.user, serials)? else {
         return Ok(Verdict::default());
     };
     let serials = &*serials;
@@ -82,7 +82,7 @@ pub(crate) fn check_tokens(
     let mut checker = TokenChecker {
         login,
         prepend_pin: configuration.settings.prepends_pin(),
-        preference: ChallengeTypes::of_login(cx, &login, serials)?,
+        challenge_types: ChallengeTypes::of_login(cx, &login, serials)?,
         pins: PinCheck::new(login.pin_mode(cx, serials)?, login.auth.user),
         access_time: last_access::timestamp(&configuration.settings, cx.facts.now),
         configuration,
@@ -107,7 +107,9 @@ pub(crate) fn trigger(
     serials: &[Serial],
     options: &BTreeMap<String, String>,
 ) -> Result<Verdict, Stop> {
-    let Some(serials) = account::allowed_tokens(cx, None, serials)? else { return Ok(Verdict::default()) };
+    let Some(serials) = account_status::allowed_tokens(cx, None, serials)? else {
+        return Ok(Verdict::default());
+    };
     let serials = &*serials;
     let mut tokens = Vec::new();
     for serial in serials {
@@ -126,7 +128,7 @@ pub(crate) fn trigger(
         return Err(Refusal::MissingParameter("pass").into());
     }
     let challenge = challenge::create(cx, &tokens, auth, options)?;
-    crate::decide::rights::selection::audit_serials(cx, serials);
+    crate::decide::rights::token_selection::audit_serials(cx, serials);
     append_audit_detail(cx, CHALLENGE_CREATED);
     let token = match serials {
         [only] => cx.view.token(only).map(|token| UsedToken::record(cx, only, token.token_type)),
@@ -139,7 +141,7 @@ struct TokenChecker<'a> {
     login: LoginInput<'a>,
     configuration: Arc<Configuration>,
     prepend_pin: bool,
-    preference: ChallengeTypes,
+    challenge_types: ChallengeTypes,
     pins: PinCheck<'a>,
     access_time: Option<UnixMillis>,
     candidates: Vec<CheckedToken>,
@@ -152,17 +154,17 @@ struct TokenChecker<'a> {
 impl<'a> TokenChecker<'a> {
     fn check_token(&mut self, cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
         let Some(token) = cx.view.token(serial) else { return Ok(()) };
-        let usage = lock::current(&token, cx.view.usage(serial), cx.facts.now);
+        let usage = lockout::effective_usage(&token, cx.view.usage(serial), cx.facts.now);
         let LoginInput { auth, is_second_step, .. } = self.login;
         let realm = auth.user.filter(|_| !is_second_step).map(|user| &user.realm);
         let usage_context = UsageContext { now: cx.facts.now, realm, entry: auth.entry };
         let limits = match find_unusable_reason(&token, &usage, usage_context) {
             Ok(None) => UsageLimits::of(&token.info),
-            Ok(Some(obstacle)) => {
-                if !retire(cx, self.login.auth.user, serial, &token, obstacle)? {
-                    self.skip(cx, (serial, &token), usage, obstacle)?;
+            Ok(Some(unusable)) => {
+                if !retire(cx, self.login.auth.user, serial, &token, unusable)? {
+                    self.skip(cx, (serial, &token), usage, unusable)?;
                 } else {
-                    self.skip_reason = obstacle.reason().or(self.skip_reason);
+                    self.skip_reason = unusable.reason().or(self.skip_reason);
                 }
                 return Ok(());
             }
@@ -182,7 +184,7 @@ impl<'a> TokenChecker<'a> {
             (Err(error), _) => Err(error.into()),
             (_, Err(error)) => Err(error),
         };
-        let CandidateToken { usage, target, is_cloned: is_copied, .. } = subject;
+        let CandidateToken { usage, target, is_cloned, .. } = subject;
         match outcome {
             Ok((limits, result)) => {
                 let serial = serial.clone();
@@ -193,7 +195,7 @@ impl<'a> TokenChecker<'a> {
                     target,
                     limits,
                     result,
-                    is_cloned: is_copied,
+                    is_cloned,
                 });
             }
             // One unusable token does not keep the user from logging in with another one.
@@ -211,7 +213,7 @@ impl<'a> TokenChecker<'a> {
     ) -> Result<(), Stop> {
         self.skip_reason = reason.reason().or(self.skip_reason);
         if reason.counts_as_failure() {
-            lock::record_failure(cx, self.login.auth.user, (serial, token), &mut usage)?;
+            lockout::record_failure(cx, self.login.auth.user, (serial, token), &mut usage)?;
             cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
         }
         Ok(())
@@ -234,7 +236,7 @@ impl<'a> TokenChecker<'a> {
                 return self.check_push_state(cx, subject);
             }
             LoginModes::Challenge if subject.rules().profile().response_mode == ResponseMode::Anytime => {
-                let result = self.answer_anytime(cx, subject)?;
+                let result = self.check_otp_or_response(cx, subject)?;
                 if self.login.transaction.is_some() {
                     return Ok(result);
                 }
@@ -254,7 +256,9 @@ impl<'a> TokenChecker<'a> {
 
     /// Returns true if the token should be challenged. For a forward token, its own type and its target's both count.
     fn should_challenge(&self, subject: &CandidateToken<'_>) -> bool {
-        [subject.token, subject.otp_token()].iter().any(|token| self.preference.includes(token.token_type))
+        [subject.token, subject.otp_token()]
+            .iter()
+            .any(|token| self.challenge_types.includes(token.token_type))
     }
 
     /// Returns true if this token was challenged in the request's transaction. A `state` from an earlier login or
@@ -266,8 +270,8 @@ impl<'a> TokenChecker<'a> {
 
     /// Returns true if the request refers to a transaction that must be confirmed on the phone.
     fn waits_for_phone(&self, subject: &CandidateToken<'_>) -> bool {
-        let answering = subject.rules().profile().response_mode;
-        answering == ResponseMode::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
+        let mode = subject.rules().profile().response_mode;
+        mode == ResponseMode::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
     }
 
     /// Returns true if the submitted credential is just the PIN.
@@ -320,12 +324,12 @@ impl<'a> TokenChecker<'a> {
         }
         let verification = match self.verify(cx, subject, split.otp, None) {
             // Report the outage only if the PIN was correct; otherwise the request may be a guess.
-            Err(Interruption::Unavailable(fault))
+            Err(Interruption::Unavailable(error))
                 if self.pins.mode() == OtpPinMode::TokenPin
                     && subject.checks_pin()
                     && !split.pin.is_empty() =>
             {
-                cx.note(&format!("token {}: {fault}", subject.serial));
+                cx.note(&format!("token {}: {error}", subject.serial));
                 return Ok(CheckResult::Unavailable);
             }
             verification => verification?,
@@ -339,8 +343,8 @@ impl<'a> TokenChecker<'a> {
                 let lengths = self.login.auth_info.then(|| reported.unwrap_or_else(|| split.lengths()));
                 CheckResult::Valid { proof, lengths, answered: None }
             }
-            Verification::Challenged(posed) if self.should_challenge(subject) => {
-                CheckResult::Challenged(Some(posed))
+            Verification::Challenged(challenge) if self.should_challenge(subject) => {
+                CheckResult::Challenged(Some(challenge))
             }
             Verification::Refused(_)
             | Verification::Challenged(_)
@@ -356,7 +360,7 @@ impl<'a> TokenChecker<'a> {
     }
 
     /// Accepts PIN plus OTP, or the bare OTP if a transaction is given. Either answers the newest challenge.
-    fn answer_anytime(
+    fn check_otp_or_response(
         &mut self,
         cx: &mut Context<'_>,
         subject: &mut CandidateToken<'_>,
@@ -476,20 +480,20 @@ impl<'a> TokenChecker<'a> {
             attempt.answer = Some(&answer);
         }
         let verification = match rules.verify(&attempt) {
-            Err(fault @ TokenError::Unusable(_)) if attempt.answer.is_some() => {
-                return Err(Interruption::Unavailable(fault));
+            Err(error @ TokenError::Unusable(_)) if attempt.answer.is_some() => {
+                return Err(Interruption::Unavailable(error));
             }
             verification => verification?,
         };
-        if let Verification::Rejected { reason, is_cloned: is_copied } = &verification {
+        if let Verification::Rejected { reason, is_cloned } = &verification {
             cx.note(&format!("token {}: {reason}", subject.serial));
-            subject.is_cloned |= *is_copied;
+            subject.is_cloned |= *is_cloned;
         }
-        if let (Verification::Refused(memory), Some(target)) = (&verification, &mut subject.target) {
-            target.resync = *memory;
-        } else if let Verification::Refused(memory) = &verification {
+        if let (Verification::Refused(resync), Some(target)) = (&verification, &mut subject.target) {
+            target.resync = *resync;
+        } else if let Verification::Refused(resync) = &verification {
             let mut after = UsageV1::clone(&subject.usage);
-            apply_resync_update(&mut after, *memory);
+            apply_resync_update(&mut after, *resync);
             if after.auto_resync != subject.usage.auto_resync {
                 subject.usage = Arc::new(after);
             }

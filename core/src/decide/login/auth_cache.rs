@@ -13,7 +13,7 @@ use crate::context::{Context, RADIUS_CLIENTS_LEVEL, format_level};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
-use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::AUTH_CACHE;
 use crate::policy::value::{AuthCache, OtpPinMode};
@@ -50,8 +50,8 @@ impl<'a> CacheSlot<'a> {
         }
         let auth = AuthContext::new(cx, &check.source, Some(user));
         let origin = [auth.radius_client, auth.station].map(Option::unwrap_or_default);
-        let from = serde_json::json!([auth.client, origin, user.owner]).to_string();
-        let hash = cx.facts.keyring.fingerprint(fingerprint(check, &from).expose().as_bytes())?;
+        let caller = serde_json::json!([auth.client, origin, user.owner]).to_string();
+        let hash = cx.facts.keyring.fingerprint(fingerprint(check, &caller).expose().as_bytes())?;
         Ok(Some(Self {
             key: Key::CachedLogin(HEXLOWER.encode(&hash).into()),
             rule,
@@ -111,8 +111,8 @@ impl<'a> CacheSlot<'a> {
             (effective_token(cx, token), cx.view.configuration().settings.prepends_pin());
         let split = source.token_type.rules().split(&source, mode, prepends, self.pass);
         let mut pins = PinCheck::new(mode, Some(self.user));
-        let without_gap = split.trimmed_pin().filter(|_| mode == OtpPinMode::TokenPin);
-        for pin in std::iter::once(split.pin).chain(without_gap) {
+        let trimmed_pin = split.trimmed_pin().filter(|_| mode == OtpPinMode::TokenPin);
+        for pin in std::iter::once(split.pin).chain(trimmed_pin) {
             if pins.accepts(cx, serial, token, pin)? {
                 return Ok(true);
             }

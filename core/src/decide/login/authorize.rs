@@ -10,11 +10,11 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, origin};
-use crate::decide::directory::account;
+use crate::decide::directory::account_status;
 use crate::decide::directory::user::{
     KnownUser, UserLookup, UserParams, UserResolution, identify, user_by_login,
 };
-use crate::decide::policies::{PolicyTarget, is_set, realm_of_owner, resolve_owner, value, value_at};
+use crate::decide::policy_lookup::{PolicyTarget, is_set, realm_of_owner, resolve_owner, value, value_at};
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authorization::{
@@ -50,11 +50,10 @@ impl LoginDetail {
     pub fn remote_challenge(&self) -> Option<(String, String)> {
         let Self::Remote(text) = self else { return None };
         let detail: serde_json::Value = serde_json::from_str(text).ok()?;
-        let member =
-            |name: &str| Some(detail.get(name)?.as_str()?.to_owned()).filter(|text| !text.is_empty());
+        let field = |name: &str| Some(detail.get(name)?.as_str()?.to_owned()).filter(|text| !text.is_empty());
         Some((
-            member("transactionid").or_else(|| member("transaction_id"))?,
-            member("message").unwrap_or_default(),
+            field("transactionid").or_else(|| field("transaction_id"))?,
+            field("message").unwrap_or_default(),
         ))
     }
 }
@@ -118,8 +117,8 @@ impl LoginUser {
         if target.realm == Some(&RealmName::normalized(&realm)) {
             return Ok(login_user);
         }
-        let moved = UserParams { user: login, realm: Some(realm.into()), res_conf: params.res_conf.clone() };
-        Ok(Self { resolution: identify(cx, &moved)?, ..login_user })
+        let mapped = UserParams { user: login, realm: Some(realm.into()), res_conf: params.res_conf.clone() };
+        Ok(Self { resolution: identify(cx, &mapped)?, ..login_user })
     }
 
     /// Like [`Self::find`], for a request that may answer a challenge.
@@ -133,9 +132,9 @@ impl LoginUser {
         source: &LoginSource,
         transaction: Option<&str>,
     ) -> Result<Self, Stop> {
-        let names_user_only =
+        let has_only_user =
             params.realm().is_none() && params.resolver().is_none() && !params.user.is_empty();
-        let realm = match transaction.filter(|_| names_user_only) {
+        let realm = match transaction.filter(|_| has_only_user) {
             Some(transaction) => challenged_realm(cx, source, transaction, params.user.trim())?,
             None => None,
         };
@@ -184,8 +183,8 @@ fn challenged_realm(
     login: &str,
 ) -> Result<Option<RealmName>, Stop> {
     let auth = AuthContext::new(cx, source, None);
-    for challenge in challenge::of_transaction(cx, transaction) {
-        if !origin::is_from(cx, &challenge.id, auth) {
+    for challenge in challenge::find_by_transaction(cx, transaction) {
+        if !origin::is_opened_by(cx, &challenge.id, auth) {
             continue;
         }
         let Some(token) = cx.view.token(&challenge.record.serial) else { continue };
@@ -207,7 +206,7 @@ fn challenged_realm(
 /// Returns true if the user may log in. If no policy uses `authorize`, only the account status is checked.
 pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<bool, Stop> {
     if let Some(user) = login_user.known()
-        && !account::allows(cx, user)?
+        && !account_status::allows(cx, user)?
     {
         return Ok(false);
     }
@@ -234,9 +233,9 @@ pub(crate) fn restrict_token(
 ) -> Result<Verdict, Stop> {
     if verdict.accepted
         && let Some(used) = &verdict.token
-        && let Some(violated) = policy_violation(cx, login_user, used)?
+        && let Some(violation) = policy_violation(cx, login_user, used)?
     {
-        cx.audit.action_detail = violated.sentence().into();
+        cx.audit.action_detail = violation.sentence().into();
         cx.audit.success = false;
         verdict.accepted = false;
         (verdict.auth_info, verdict.offline, verdict.warning) = (None, None, None);
@@ -294,12 +293,12 @@ pub(crate) fn add_detail(
 }
 
 fn success_detail(user: Option<&KnownUser>, used: Option<UsedToken>) -> SuccessDetail {
-    let filled = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
+    let non_empty = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
     SuccessDetail {
         realm: user.map(|user| user.display_realm.clone()),
         user: user.map(|user| {
             let attributes = user.entry.attributes.iter();
-            attributes.map(|(name, value)| (name.clone(), filled(value))).collect()
+            attributes.map(|(name, value)| (name.clone(), non_empty(value))).collect()
         }),
         is_admin: user.map(KnownUser::is_administrator),
         token_type: used.as_ref().map(|used| used.token_type.stored_name().to_owned()),

@@ -9,16 +9,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::attempt::append_audit_detail;
-use super::fallback::verify_password;
 use super::token_ownership::Enrollment;
+use super::tokenless_user::verify_password;
 use super::validate::{Check, Verdict};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::{Split, store_pin};
-use crate::decide::policies::{PolicyTarget, is_on, value};
+use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
-use crate::decide::usage::{last_access, lock};
+use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
 use crate::policy::catalogue::enrollment::{
@@ -48,10 +48,14 @@ struct TokenMatch {
 }
 
 /// Applies `autoassignment_without_password`: succeeds if the OTP matches exactly one unassigned token.
-pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
+pub(crate) fn try_with_otp(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    check: &Check,
+) -> Result<Option<Verdict>, Stop> {
     let target = PolicyTarget::user(user);
-    let names_token = check.serial.as_deref().is_some_and(|serial| !serial.is_empty());
-    if names_token || !is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, target)? {
+    let has_serial = check.serial.as_deref().is_some_and(|serial| !serial.is_empty());
+    if has_serial || !is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, target)? {
         return Ok(None);
     }
     if !Enrollment::of(cx, user)?.any.is_tokenless(user) {
@@ -66,7 +70,7 @@ pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> R
 
 /// Applies `autoassignment`: succeeds if the user's password is correct and the OTP matches exactly one unassigned
 /// token.
-pub(crate) fn by_password(
+pub(crate) fn try_with_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
@@ -104,7 +108,7 @@ const fn is_found_by_otp(token_type: TokenType) -> bool {
 }
 
 /// Returns the realm's unassigned tokens of the eligible types, or an empty list if there are too many.
-fn unassigned(
+fn unassigned_tokens(
     cx: &mut Context<'_>,
     realm: &RealmName,
     check: &Check,
@@ -141,7 +145,7 @@ fn unique_match(
     let configuration = cx.view.configuration();
     let settings = &configuration.settings;
     let mut found: Option<TokenMatch> = None;
-    for (serial, token) in unassigned(cx, realm, check, is_found_by_otp) {
+    for (serial, token) in unassigned_tokens(cx, realm, check, is_found_by_otp) {
         let parts = token.token_type.rules().split(&token, mode, settings.prepends_pin(), submitted.expose());
         let Some((usage, proof)) = verify_otp(cx, settings, (&serial, &token), parts.otp) else { continue };
         if found.is_some() {
@@ -172,8 +176,8 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
     let configuration = cx.view.configuration();
     let settings = &configuration.settings;
     let mut candidates: Vec<(Question, TokenMatch)> = Vec::new();
-    for (serial, token) in unassigned(cx, &user.realm, check, |kind| kind == TokenType::Remote) {
-        let Some(usage) = usable(cx, (&serial, &token)) else { continue };
+    for (serial, token) in unassigned_tokens(cx, &user.realm, check, |kind| kind == TokenType::Remote) {
+        let Some(usage) = usage_if_usable(cx, (&serial, &token)) else { continue };
         let owned = (&serial, &*token);
         let Some(question) =
             autoassignment_query(owned, cx.facts.keyring, settings, &user.submitted_login, submitted)
@@ -214,7 +218,7 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
 }
 
 /// Returns the token's usage record if the token is usable.
-fn usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Option<Arc<UsageV1>> {
+fn usage_if_usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Option<Arc<UsageV1>> {
     let usage = cx.view.unrecorded().usage(serial);
     let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };
     matches!(find_unusable_reason(token, &usage, usage_context), Ok(None)).then_some(usage)
@@ -227,7 +231,7 @@ fn verify_otp(
     (serial, token): (&Serial, &TokenV1),
     otp: &str,
 ) -> Option<(Arc<UsageV1>, Proof)> {
-    let usage = usable(cx, (serial, token))?;
+    let usage = usage_if_usable(cx, (serial, token))?;
     let otp = token.token_type.rules().normalize_otp(otp);
     let attempt = Attempt::standalone((serial, token, &usage), otp.expose(), &cx.facts, settings);
     match token.token_type.rules().verify(&attempt) {
@@ -251,7 +255,7 @@ fn assign(
 ) -> Result<Option<Verdict>, Stop> {
     let TokenMatch { serial, token, usage, proof, .. } = hit;
     let realms = vec![user.realm.clone()];
-    if let Err(stop) = within_limits(cx, user, &serial, token.token_type, &realms) {
+    if let Err(stop) = check_token_limits(cx, user, &serial, token.token_type, &realms) {
         return match stop {
             Stop::Refuse(refusal) => {
                 cx.note(&format!("not assigned: {refusal}"));
@@ -267,7 +271,7 @@ fn assign(
     token.pin = pin.unwrap_or(token.pin);
     let mut usage = Arc::unwrap_or_clone(usage);
     rules.advance(&mut usage, proof);
-    lock::clear(&mut usage);
+    lockout::clear(&mut usage);
     let limits = UsageLimits::of(&token.info).map_err(|error| Refusal::Other(error.to_string()))?;
     limits.count_success(&mut usage);
     if let Some(stamp) = last_access::timestamp(&cx.view.configuration().settings, cx.facts.now) {
@@ -285,7 +289,7 @@ fn assign(
     Ok(Some(Verdict { accepted: true, token: Some(used), ..Verdict::default() }))
 }
 
-fn within_limits(
+fn check_token_limits(
     cx: &mut Context<'_>,
     user: &KnownUser,
     serial: &Serial,

@@ -5,19 +5,19 @@ mod device;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::append_audit_detail;
-use super::fallback::verify_password;
 use super::token_ownership::{Enrollment, TokenOwnership};
+use super::tokenless_user::verify_password;
 use super::validate::{Check, UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
-use crate::decide::directory::account;
+use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::messages::compose::notifier;
 use crate::decide::messages::outbox::send_pin_email;
-use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::tokens::enroll::{new_draft, store};
 use crate::decide::tokens::enrollment_policies::{
     EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, mailed_pin, stored_pin,
@@ -34,13 +34,13 @@ use crate::user::Serial;
 
 /// Enrolls and challenges a new token if the password is correct, or accepts the first valid response from a new app or
 /// passkey. Returns `None` if the policy does not apply.
-pub(crate) fn by_password(
+pub(crate) fn try_with_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
-    owned: TokenOwnership,
+    ownership: TokenOwnership,
 ) -> Result<Option<Verdict>, Stop> {
-    let Some(types) = offered_types(cx, user, owned)? else { return Ok(None) };
+    let Some(types) = offered_types(cx, user, ownership)? else { return Ok(None) };
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| init(user, token_type)) else {
         cx.note_failure(FailureReason::NoEnrollmentAddress);
@@ -64,7 +64,7 @@ pub(crate) fn by_password(
 }
 
 /// Handles a request that has only a transaction id, if the token's enrollment was started by a login.
-pub(super) fn by_transaction(
+pub(super) fn continue_enrollment(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
     serial: &Serial,
@@ -76,8 +76,8 @@ pub(super) fn by_transaction(
         return Ok(None);
     };
     let Some(user) = resolve_owner(cx, &token)? else { return Ok(None) };
-    cx.note_login_with(serial);
-    if !account::allows(cx, &user)? {
+    cx.note_login_token(serial);
+    if !account_status::allows(cx, &user)? {
         return Ok(Some(Verdict::default()));
     }
     device::answer(cx, AuthContext { user: Some(&user), ..auth }, transaction, submitted)
@@ -104,18 +104,18 @@ fn challenge_new_token(
 pub(super) fn is_enabled(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    owned: TokenOwnership,
+    ownership: TokenOwnership,
 ) -> Result<bool, Stop> {
-    Ok(offered_types(cx, user, owned)?.is_some())
+    Ok(offered_types(cx, user, ownership)?.is_some())
 }
 
 fn offered_types(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    owned: TokenOwnership,
+    ownership: TokenOwnership,
 ) -> Result<Option<Vec<TokenType>>, Stop> {
     let Some(list) = value(cx, &AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
-    Ok(if owned.permits(cx, user, &AUTOENROLLMENT)? { parse_types(&list) } else { None })
+    Ok(if ownership.permits(cx, user, &AUTOENROLLMENT)? { parse_types(&list) } else { None })
 }
 
 /// Returns true if an enrollment started at login may be completed: the user must still have no second factor.

@@ -3,18 +3,18 @@
 //! Follows the login path as far as possible without a PIN or OTP, and changes nothing.
 
 use super::authorize::{LoginUser, may_log_in, policy_violation};
-use super::fallback::rules_without_token;
-use super::forward::is_forwarded;
+use super::forward_server::is_forwarded;
 use super::token_ownership::Enrollment;
+use super::tokenless_user::rules_without_token;
 use super::validate::UsedToken;
 use crate::context::{Context, Request};
-use crate::decide::directory::account::BlockReason;
+use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
-use crate::decide::policies::parse_client;
+use crate::decide::policy_lookup::parse_client;
 use crate::decide::rights::{denied_user, granted_realms, require};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
-use crate::decide::usage::lock::Lock;
+use crate::decide::usage::lockout::Lock;
 use crate::decision::{Refusal, Stop};
 use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
@@ -205,15 +205,15 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
     let reason = match &login_user.resolution {
         UserResolution::Known(user) => {
             tokens = diagnose_tokens(cx, login_user, user)?;
-            let nearest = tokens.iter().map(|token| token.reason).min();
-            if let Some(block_reason) = BlockReason::of_user(cx, user)? {
+            let best_reason = tokens.iter().map(|token| token.reason).min();
+            if let Some(block_reason) = BlockReason::check_user(cx, user)? {
                 block_reason.into()
             } else if !may_log_in(cx, login_user)? {
                 DiagnosisReason::UserForbidden
             } else if is_forwarded(cx, user)? {
                 DiagnosisReason::Forwarded
-            } else if let Some(nearest) = nearest {
-                nearest
+            } else if let Some(best_reason) = best_reason {
+                best_reason
             } else if cx.resolver_unavailable {
                 DiagnosisReason::ResolverUnavailable
             } else {
@@ -255,7 +255,7 @@ fn diagnose_tokens(
                 DiagnosisReason::Unpaired
             }
             Ok(Some(UnusableReason::Inactive)) if is_unverified(&token.info) => DiagnosisReason::Unconfirmed,
-            Ok(Some(obstacle)) => obstacle.into(),
+            Ok(Some(unusable)) => unusable.into(),
             Ok(None) if forward::find(cx, &token).is_err() => DiagnosisReason::Corrupt,
             Ok(None) if policy_violation(cx, login_user, &used)?.is_some() => DiagnosisReason::TokenForbidden,
             Ok(None) => DiagnosisReason::Ready,

@@ -182,8 +182,9 @@ impl ReplyExtras {
 
     /// Serializes to JSON. If only `detail` is set, it is written unwrapped so that first-release nodes can read it.
     fn into_text(self) -> Option<Box<str>> {
-        let is_alone = self.warning.is_none() && self.offline.is_none() && self.attributes.is_empty();
-        let text = if is_alone { serde_json::to_string(&self.detail?) } else { serde_json::to_string(&self) };
+        let detail_only = self.warning.is_none() && self.offline.is_none() && self.attributes.is_empty();
+        let text =
+            if detail_only { serde_json::to_string(&self.detail?) } else { serde_json::to_string(&self) };
         text.ok().map(Box::from)
     }
 

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::SUPPORT_OFFLINE;
 use crate::policy::value::WordList;
@@ -42,14 +42,14 @@ pub(crate) fn data(
         Ok(None) => token.token_type.rules().offline_data(&token, &cx.view.usage(serial)),
         Ok(Some(target)) => {
             let rules = target.token.token_type.rules();
-            let members = [
+            let fields = [
                 ("linotp_forward_tokenserial", target.serial.as_str()),
                 ("linotp_forward_tokentype", rules.profile().stored_name),
                 ("linotp_forward_tokendescription", &target.token.description),
             ];
             rules.offline_data(&target.token, &target.usage).map(|mut info| {
                 if let Some(object) = info.as_object_mut() {
-                    object.extend(members.map(|(name, text)| (name.to_owned(), text.into())));
+                    object.extend(fields.map(|(name, text)| (name.to_owned(), text.into())));
                 }
                 info
             })

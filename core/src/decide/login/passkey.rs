@@ -13,7 +13,7 @@ use crate::base64url;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
-use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
@@ -23,7 +23,7 @@ use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
 use crate::token::AnsweredChallenge;
 use crate::token::challenge::capitalize;
-use crate::token::fido2::{Assertion, FIRST_FACTOR, Fido2Challenge, domain_of};
+use crate::token::fido2::{Assertion, Fido2Challenge, PASSWORDLESS_VERIFICATION, domain_of};
 use crate::user::{RealmName, Serial, TransactionId};
 use std::sync::Arc;
 
@@ -48,18 +48,18 @@ impl Request for BeginPasskey {
     type Reply = PasskeyChallenge;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyChallenge, Stop> {
-        let named = self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
+        let requested = self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
         let default_realm = cx.view.configuration().settings.default_realm();
-        let realm = named.map(RealmName::normalized).or(default_realm);
+        let realm = requested.map(RealmName::normalized).or(default_realm);
         let target = PolicyTarget { user: None, realm: realm.as_ref() };
-        let rp_id = value(cx, &FIDO2_RP_ID, target)?.map(|written| domain_of(&written)).unwrap_or_default();
+        let rp_id = value(cx, &FIDO2_RP_ID, target)?.map(|raw| domain_of(&raw)).unwrap_or_default();
         if rp_id.is_empty() {
             return Err(Refusal::NoRelyingParty.into());
         }
         let ticket = Ticket { random: cx.random.bytes(), issued_at: cx.facts.now };
         let challenge = ticket.to_text(cx.facts.keyring)?;
         cx.audit.success = true;
-        Ok(PasskeyChallenge { challenge, rp_id, user_verification: FIRST_FACTOR })
+        Ok(PasskeyChallenge { challenge, rp_id, user_verification: PASSWORDLESS_VERIFICATION })
     }
 }
 
@@ -151,12 +151,12 @@ impl CheckPasskey {
         let realm = Some(self.user.realm().unwrap_or(user.realm.as_str()).to_owned());
         let owner = UserParams { user: user.login, realm, ..self.user.clone() };
         let login_user = LoginUser::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
-        let is_named = self.serial.as_ref().is_none_or(|named| named == serial.as_str());
+        let serial_matches = self.serial.as_ref().is_none_or(|requested| requested == serial.as_str());
         login_user.record_login(cx);
         let mut verdict = Verdict::default();
         // A policy may have moved the login to another realm, where the name could belong to a different user.
         let user = match &login_user.resolution {
-            UserResolution::Known(found) if is_named && tokens_of(cx, found).contains(&serial) => {
+            UserResolution::Known(found) if serial_matches && tokens_of(cx, found).contains(&serial) => {
                 found.clone()
             }
             UserResolution::Known(_)
@@ -171,9 +171,9 @@ impl CheckPasskey {
             verdict = self.check(cx, entry, &ticket, &user, &serial)?;
             verdict = restrict_token(cx, &login_user, verdict)?;
         }
-        let known = PasskeyUser { login: user.login, realm: user.realm, serial };
+        let passkey_user = PasskeyUser { login: user.login, realm: user.realm, serial };
         let verdict = add_detail(cx, &login_user, verdict)?;
-        Ok(PasskeyVerdict { user: verdict.accepted.then_some(known), verdict })
+        Ok(PasskeyVerdict { user: verdict.accepted.then_some(passkey_user), verdict })
     }
 
     /// Verifies the assertion and returns the passkey's owner. Does not apply `authorization` policies.
@@ -184,7 +184,7 @@ impl CheckPasskey {
         };
         let Some((user, serial)) = self.find_owner(cx)? else { return Ok(None) };
         (cx.audit.user, cx.audit.realm) = (user.login.as_str().into(), user.realm.as_str().into());
-        cx.note_login_with(&serial);
+        cx.note_login_token(&serial);
         Ok(self.check(cx, entry, &ticket, &user, &serial)?.accepted.then_some(user))
     }
 
@@ -203,7 +203,7 @@ impl CheckPasskey {
             cx,
             (&token, PolicyTarget::user(user)),
             challenge,
-            FIRST_FACTOR.to_owned(),
+            PASSWORDLESS_VERIFICATION.to_owned(),
         ) {
             // No signature was checked yet, so the reason is only for the audit log.
             Err(Stop::Refuse(refusal)) => {
@@ -305,8 +305,8 @@ impl Request for RelatedOrigins {
         let configuration = cx.view.configuration();
         let mut origins: Vec<String> = Vec::new();
         for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
-            let written = policy.items().ok().and_then(|items| items.get(FIDO2_ORIGINS.name));
-            let text = written.filter(|_| policy.scope == Some(Scope::Enrollment)).and_then(Box::<str>::read);
+            let raw = policy.items().ok().and_then(|items| items.get(FIDO2_ORIGINS.name));
+            let text = raw.filter(|_| policy.scope == Some(Scope::Enrollment)).and_then(Box::<str>::read);
             origins.extend(words(&text.unwrap_or_default()).map(str::to_owned));
         }
         origins.sort_unstable();

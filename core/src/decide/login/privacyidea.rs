@@ -17,9 +17,9 @@ use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, TokenToChallenge, origin};
 use crate::decide::directory::user::{KnownUser, non_empty};
-use crate::decide::policies::resolve_owner;
+use crate::decide::policy_lookup::resolve_owner;
 use crate::decide::rights::require_user;
-use crate::decide::rights::selection::audit_serials;
+use crate::decide::rights::token_selection::audit_serials;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
 use crate::record::EntryPoint;
@@ -30,7 +30,7 @@ use crate::user::{RealmName, Serial, TransactionId};
 #[derive(Clone, Debug)]
 pub enum Credential {
     /// A user or serial, with a password, OTP or signature.
-    Named(Check),
+    UserOrSerial(Check),
     /// A passkey without a user name.
     Passkey(CheckPasskey),
 }
@@ -59,14 +59,14 @@ impl Request for PrivacyideaCheck {
 
     fn queue_key(&self) -> Option<String> {
         match &self.credential {
-            Credential::Named(check) => check.queue_key(),
+            Credential::UserOrSerial(check) => check.queue_key(),
             Credential::Passkey(check) => check.queue_key(),
         }
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PrivacyideaVerdict, Stop> {
         let (verdict, serial, user, submitted) = match &self.credential {
-            Credential::Named(check) => {
+            Credential::UserOrSerial(check) => {
                 // `PassOnUserNoToken` would accept a request with neither user nor serial.
                 if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
                     return Err(Refusal::NoSelection.into());
@@ -125,10 +125,10 @@ impl Request for TriggerChallenge {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        let named = &self.0.user;
-        let login_user = LoginUser::find(cx, named)?;
-        require_user(cx, &TRIGGER_CHALLENGE, named, &login_user.resolution)?;
-        let user = login_user.known().ok_or_else(|| match named.user.as_str() {
+        let params = &self.0.user;
+        let login_user = LoginUser::find(cx, params)?;
+        require_user(cx, &TRIGGER_CHALLENGE, params, &login_user.resolution)?;
+        let user = login_user.known().ok_or_else(|| match params.user.as_str() {
             "" => Refusal::MissingParameter("user"),
             login => Refusal::UnknownUser(login.to_owned()),
         })?;
@@ -137,7 +137,7 @@ impl Request for TriggerChallenge {
         }
         let serials = self.0.tokens(cx, Some(user))?;
         let tokens: Vec<TokenToChallenge> =
-            serials.into_iter().filter_map(|serial| to_challenge(cx, user, serial)).collect();
+            serials.into_iter().filter_map(|serial| challenge_target(cx, user, serial)).collect();
         if tokens.is_empty() {
             cx.note_failure(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
@@ -155,7 +155,7 @@ fn privacyidea_source(source: &LoginSource) -> LoginSource {
     LoginSource { entry: EntryPoint::Plugin, ..source.clone() }
 }
 
-fn to_challenge(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> Option<TokenToChallenge> {
+fn challenge_target(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> Option<TokenToChallenge> {
     let token = cx.view.token(&serial)?;
     let profile = effective_token(cx, &token).token_type.rules().profile();
     let can_be_challenged =
@@ -181,8 +181,8 @@ impl Request for PollTransaction {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<bool>, Stop> {
         let auth = AuthContext::direct(cx, EntryPoint::Plugin, None);
-        let challenges = challenge::of_transaction(cx, &self.0);
-        let own = challenges.iter().filter(|stored| origin::may_poll(cx, &stored.id, auth));
-        Ok(own.filter_map(|stored| stored.record.confirmed).max())
+        let challenges = challenge::find_by_transaction(cx, &self.0);
+        let visible = challenges.iter().filter(|stored| origin::may_poll(cx, &stored.id, auth));
+        Ok(visible.filter_map(|stored| stored.record.confirmed).max())
     }
 }

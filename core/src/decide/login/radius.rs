@@ -11,7 +11,7 @@ use crate::context::{Context, Request};
 use crate::decide::auth_context::{CallingStation, LoginSource};
 use crate::decide::challenge::ChallengedToken;
 use crate::decide::directory::user::{UserParams, queue_key};
-use crate::decide::policies::all_values;
+use crate::decide::policy_lookup::all_values;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authorization::RADIUS_REPLY;
 use crate::radius_client::RadiusClientEntry;
@@ -90,11 +90,11 @@ impl RadiusLogin {
     /// Returns the follow-up request that collects the push result once the wait is over.
     #[must_use]
     pub fn into_push_follow_up(self, challenge: &TransactionId) -> Self {
-        let repeat_key = self.idempotency_key.map(|key| format!("{key} {challenge}"));
+        let idempotency_key = self.idempotency_key.map(|key| format!("{key} {challenge}"));
         Self {
             password: Some(SecretText::default()),
             state: Some(challenge.to_string()),
-            idempotency_key: repeat_key,
+            idempotency_key,
             ..self
         }
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, user_by_id};
 use crate::decide::directory::{LoginMatch, match_login};
-use crate::decide::policies::{PolicyTarget, has_explicit_realm};
+use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
@@ -73,7 +73,7 @@ impl Enrollment {
     pub(crate) fn of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
         let mut found = Self::default();
         for owner in user.owners() {
-            found.add_member(cx, user, owner);
+            found.add_owner_tokens(cx, user, owner);
         }
         if found.completed == TokenOwnership::ThisRealm {
             return Ok(found);
@@ -116,7 +116,7 @@ impl Enrollment {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
             match match_login(cx, resolver, &user.submitted_login)? {
                 LoginMatch::One(UserLookup::Entry(entry)) if entry.user_id == same_id.user_id => {
-                    self.add_member(cx, user, &same_id);
+                    self.add_owner_tokens(cx, user, &same_id);
                     continue;
                 }
                 LoginMatch::One(UserLookup::Entry(entry)) => {
@@ -128,8 +128,8 @@ impl Enrollment {
                 LoginMatch::Ambiguous => self.raise_ownership(TokenOwnership::Unknown, true),
                 LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable) => {}
             }
-            if has_tokens_as(cx, user, &same_id)? {
-                self.add_member(cx, user, &same_id);
+            if alias_has_tokens(cx, user, &same_id)? {
+                self.add_owner_tokens(cx, user, &same_id);
             }
         }
         Ok(())
@@ -140,7 +140,7 @@ impl Enrollment {
         let own = configuration.realms.get(&user.realm).map_or(&[][..], |realm| &realm.resolvers);
         for resolver in configuration.sources.keys().filter(|spec| !own.contains(spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
-            if has_tokens_as(cx, user, &same_id)? {
+            if alias_has_tokens(cx, user, &same_id)? {
                 tokens(cx, &same_id)
                     .into_iter()
                     .for_each(|token| self.add(TokenOwnership::OtherRealms, token));
@@ -150,39 +150,39 @@ impl Enrollment {
     }
 
     /// Adds the tokens that the person has in a resolver of this realm.
-    fn add_member(&mut self, cx: &mut Context<'_>, user: &KnownUser, owner: &Owner) {
+    fn add_owner_tokens(&mut self, cx: &mut Context<'_>, user: &KnownUser, owner: &Owner) {
         let own_realms = realms_of(cx, owner);
         for (serial, token) in tokens(cx, owner) {
-            let is_elsewhere = !token.realms.contains(&user.realm)
+            let in_other_realm = !token.realms.contains(&user.realm)
                 && token.realms.iter().any(|realm| own_realms.contains(realm));
             if token.realms.is_empty() || token.realms.contains(&user.realm) {
                 self.in_realm.push(serial.clone());
             }
             self.add(
-                if is_elsewhere { TokenOwnership::OtherRealms } else { TokenOwnership::ThisRealm },
+                if in_other_realm { TokenOwnership::OtherRealms } else { TokenOwnership::ThisRealm },
                 (serial, token),
             );
         }
     }
 
-    fn add(&mut self, owned: TokenOwnership, (serial, token): (Serial, Arc<TokenV1>)) {
-        self.raise_ownership(owned, is_finished(&token));
-        if owned == TokenOwnership::OtherRealms && is_finished(&token) {
+    fn add(&mut self, ownership: TokenOwnership, (serial, token): (Serial, Arc<TokenV1>)) {
+        self.raise_ownership(ownership, is_finished(&token));
+        if ownership == TokenOwnership::OtherRealms && is_finished(&token) {
             self.in_other_realms.push((serial, token));
         }
     }
 
-    fn raise_ownership(&mut self, owned: TokenOwnership, is_finished: bool) {
-        self.any = self.any.max(owned);
+    fn raise_ownership(&mut self, ownership: TokenOwnership, is_finished: bool) {
+        self.any = self.any.max(ownership);
         if is_finished {
-            self.completed = self.completed.max(owned);
+            self.completed = self.completed.max(ownership);
         }
     }
 }
 
 /// Returns true if the user's id owns tokens in another resolver and may be the same person there. That resolver is
 /// queried only if there are such tokens, so an unrelated outage blocks no login.
-fn has_tokens_as(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
+fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
     if is_local_admins(&other.resolver)
         || is_local_admins(&user.owner.resolver)
         || tokens(cx, other).is_empty()

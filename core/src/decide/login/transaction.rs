@@ -4,7 +4,7 @@
 //! token by its OTP.
 
 use crate::audit::reason::FailureReason;
-use crate::decide::directory::account;
+use crate::decide::directory::account_status;
 use crate::decide::login::validate::UsedToken;
 use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
-use crate::decide::usage::lock;
+use crate::decide::usage::lockout;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
@@ -93,7 +93,7 @@ impl Request for CheckTransaction {
             responder: Responder::ClientOrApp,
             ..LoginInput::new(auth, submitted)
         };
-        let verdict = match super::autoenroll::by_transaction(cx, auth, &last, requested, submitted)? {
+        let verdict = match super::autoenroll::continue_enrollment(cx, auth, &last, requested, submitted)? {
             Some(verdict) => verdict,
             None => check_unless_garbled(cx, login, &serials)?,
         };
@@ -102,7 +102,7 @@ impl Request for CheckTransaction {
         let usage = cx.view.usage(&serial);
         let (token_type, fail_count) = match cx.view.token(&serial) {
             Some(token) => {
-                let failures = lock::effective_fail_count(token.fail_count_max, &usage, cx.facts.now);
+                let failures = lockout::effective_fail_count(token.fail_count_max, &usage, cx.facts.now);
                 (token.token_type.stored_name(), failures)
             }
             None => ("", usage.fail_count),
@@ -120,15 +120,15 @@ impl Request for CheckTransaction {
 /// another login are skipped, so that they cause no token failure.
 fn challenged_serials(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: &str) -> Vec<Serial> {
     let mut serials = Vec::new();
-    for StoredChallenge { record, .. } in challenge::of_transaction(cx, transaction) {
+    for StoredChallenge { record, .. } in challenge::find_by_transaction(cx, transaction) {
         let Some(token) = cx.view.token(&record.serial) else { continue };
-        let own = origin::answerable(
+        let answerable = origin::answerable(
             cx,
             (auth, Responder::ClientOrApp),
             (&record.serial, &token),
             Some(transaction),
         );
-        if !own.is_empty() && !serials.contains(&record.serial) {
+        if !answerable.is_empty() && !serials.contains(&record.serial) {
             serials.push(record.serial.clone());
         }
     }
@@ -215,10 +215,10 @@ impl CheckStatus {
             UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => return Ok(Vec::new()),
         };
         let auth = AuthContext::direct(cx, EntryPoint::Validate, user);
-        let mut challenges = challenge::of_transaction(cx, requested);
+        let mut challenges = challenge::find_by_transaction(cx, requested);
         challenges.retain(|found| origin::may_poll(cx, &found.id, auth));
         let serials: Vec<Serial> = challenges.iter().map(|found| found.record.serial.clone()).collect();
-        serials.iter().for_each(|serial| cx.note_login_with(serial));
+        serials.iter().for_each(|serial| cx.note_login_token(serial));
         // Without a user, the token's own PIN is checked regardless of the `otppin` policy.
         let mode = if user.is_some() { otp_pin_mode(cx, auth, &serials)? } else { OtpPinMode::default() };
         let mut pins = PinCheck::new(mode, user);
@@ -228,10 +228,11 @@ impl CheckStatus {
             let Some(token) = cx.view.token(&serial) else { continue };
             let settings = &cx.view.configuration().settings;
             let is_selected = self.serial.as_deref().is_none_or(|requested| requested == serial.as_str())
-                && user.is_none_or(|user| token.owner.as_ref().is_some_and(|owner| user.is(owner)))
+                && user
+                    .is_none_or(|user| token.owner.as_ref().is_some_and(|owner| user.matches_owner(owner)))
                 && !challenge::is_expired(settings, &token, &found.record, cx.facts.now);
             if is_selected
-                && account::allows_token(cx, &serial)?
+                && account_status::allows_token(cx, &serial)?
                 && pins.accepts(cx, &serial, &token, pin.expose())?
             {
                 let mut status = status(&found, token.token_type.stored_name());
@@ -341,13 +342,13 @@ mod tests {
     #[test]
     fn serial_is_derived_from_the_otp_prefix() {
         let otp = "c".repeat(32);
-        let named = |prefix: &str| {
+        let first_serial = |prefix: &str| {
             candidate_serials(&format!("{prefix}{otp}")).first().map(|serial| serial.as_str().to_owned())
         };
-        assert_eq!(named("ecebeeejedecebeg").as_deref(), Some("UBAM01382015"));
-        assert_eq!(named("pinECEBEEEJEDECEBEG").as_deref(), Some("UBAM01382015"));
-        for nothing in ["", "cc", "ecebeeejedecebe", "üecebeeejedecebe"] {
-            assert_eq!(named(nothing), None, "{nothing}");
+        assert_eq!(first_serial("ecebeeejedecebeg").as_deref(), Some("UBAM01382015"));
+        assert_eq!(first_serial("pinECEBEEEJEDECEBEG").as_deref(), Some("UBAM01382015"));
+        for invalid in ["", "cc", "ecebeeejedecebe", "üecebeeejedecebe"] {
+            assert_eq!(first_serial(invalid), None, "{invalid}");
         }
         assert_eq!(candidate_serials("short"), []);
         let all: Vec<String> =

@@ -5,7 +5,7 @@
 mod by_serial;
 
 use crate::audit::reason::FailureReason;
-use crate::decide::challenge::{ChallengeReply, ChallengedToken, of_transaction};
+use crate::decide::challenge::{ChallengeReply, ChallengedToken, find_by_transaction};
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, non_empty, queue_key, tokens_of,
 };
@@ -13,20 +13,20 @@ use crate::decide::messages::compose::NOT_SENT;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use self::by_serial::by_serial;
+use self::by_serial::find_by_serial;
 use super::attempt::{LoginInput, append_audit_detail, check_tokens, trigger};
 use super::auth_cache::CacheSlot;
 use super::authorize::{LoginDetail, LoginUser, add_detail, may_log_in, restrict_token};
-use super::forward::try_forward;
+use super::forward_server::try_forward;
 use super::idempotency::with_idempotency;
 use super::offline::OfflineData;
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::{autoassign, fallback};
+use super::{autoassign, tokenless_user};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, CallingStation, LoginSource};
 use crate::decide::pin::is_unreadable;
-use crate::decide::policies::{PolicyTarget, resolve_owner, value};
-use crate::decide::rights::selection::audit_realms;
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
+use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
@@ -244,12 +244,10 @@ impl Check {
     pub(super) fn restrict_to_push(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
         let is_empty =
             self.pass.as_ref().is_some_and(|pass| pass.expose().is_empty()) && self.token_type.is_none();
-        let transaction_id =
-            self.transaction_id.as_ref().filter(|_| is_empty).map(|id| of_transaction(cx, id));
-        let mut tokens = transaction_id
-            .iter()
-            .flatten()
-            .filter_map(|transaction_id| cx.view.token(&transaction_id.record.serial));
+        let challenge =
+            self.transaction_id.as_ref().filter(|_| is_empty).map(|id| find_by_transaction(cx, id));
+        let mut tokens =
+            challenge.iter().flatten().filter_map(|challenge| cx.view.token(&challenge.record.serial));
         match tokens.any(|token| token.token_type == TokenType::Push) {
             true => Cow::Owned(Self { token_type: Some(TokenType::Push.name().to_owned()), ..self.clone() }),
             false => Cow::Borrowed(self),
@@ -276,8 +274,8 @@ impl Check {
     }
 
     /// Checks the tokens without applying `authorization` policies.
-    pub(crate) fn check(&self, cx: &mut Context<'_>, identified: &UserResolution) -> Result<Verdict, Stop> {
-        let user = match identified {
+    pub(crate) fn check(&self, cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Verdict, Stop> {
+        let user = match resolution {
             UserResolution::NoUser => None,
             UserResolution::Known(user) => Some(user),
             UserResolution::Unknown(user) => return Ok(handle_unknown_user(cx, &self.user, user)),
@@ -290,13 +288,13 @@ impl Check {
             if let Some(verdict) = try_forward(cx, user, self)? {
                 return Ok(verdict);
             }
-            if let Some(verdict) = autoassign::by_otp(cx, user, self)? {
+            if let Some(verdict) = autoassign::try_with_otp(cx, user, self)? {
                 return Ok(verdict);
             }
         }
         let serials = self.tokens(cx, user)?;
         if serials.is_empty() {
-            return self.without_tokens(cx, user);
+            return self.handle_no_tokens(cx, user);
         }
         let Some(submitted) = &self.pass else {
             cx.note(&Refusal::MissingParameter("pass").to_string());
@@ -309,15 +307,15 @@ impl Check {
     /// Returns the user's tokens, filtered by serial and type. Unlike in LinOTP, another user's token is never
     /// accepted.
     pub(super) fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Vec<Serial>, Stop> {
-        let named = non_empty(self.serial.as_deref());
-        let mut serials = match (user, named) {
+        let requested = non_empty(self.serial.as_deref());
+        let mut serials = match (user, requested) {
             (Some(user), _) => tokens_of(cx, user),
-            (None, Some(serial)) => by_serial(cx, serial),
+            (None, Some(serial)) => find_by_serial(cx, serial),
             (None, None) => Vec::new(),
         };
         serials.retain(|serial| cx.view.token(serial).is_none_or(|token| !is_unverified(&token.info)));
-        if let (Some(_), Some(named)) = (user, named) {
-            serials.retain(|serial| serial.as_str() == named);
+        if let (Some(_), Some(requested)) = (user, requested) {
+            serials.retain(|serial| serial.as_str() == requested);
         }
         filter_by_type(cx, &mut serials, self.token_type.as_deref());
         Ok(serials)
@@ -325,11 +323,11 @@ impl Check {
 
     /// Handles a request that matched no token. The fallback rules apply only to users who have no token at all;
     /// otherwise naming a nonexistent token would trigger `PassOnUserNoToken`.
-    fn without_tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Verdict, Stop> {
+    fn handle_no_tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Verdict, Stop> {
         if let Some(user) = user {
-            let owned = Enrollment::of(cx, user)?.any;
-            if owned != TokenOwnership::ThisRealm {
-                return fallback::without_tokens(cx, user, self, owned);
+            let ownership = Enrollment::of(cx, user)?.any;
+            if ownership != TokenOwnership::ThisRealm {
+                return tokenless_user::decide_login(cx, user, self, ownership);
             }
         }
         let is_anonymous = user.is_none() && non_empty(self.serial.as_deref()).is_none();
@@ -367,8 +365,8 @@ impl Request for CheckSaml {
             && returns_attributes
             && let UserResolution::Known(user) = login_user.resolution
         {
-            let known = |name| user.entry.attributes.get(name).cloned();
-            attributes.extend(SAML_ATTRIBUTES.map(|name| (name, known(name))));
+            let attribute = |name| user.entry.attributes.get(name).cloned();
+            attributes.extend(SAML_ATTRIBUTES.map(|name| (name, attribute(name))));
             attributes.insert("username", Some(user.login.clone()));
         }
         Ok(SamlVerdict { verdict, attributes })
@@ -398,16 +396,15 @@ impl Request for CheckSerial {
 }
 
 impl CheckSerial {
-    fn check(&self, cx: &mut Context<'_>, identified: &UserResolution) -> Result<Verdict, Stop> {
+    fn check(&self, cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Verdict, Stop> {
         let mut serials = match non_empty(self.0.serial.as_deref()) {
-            Some(serial) => by_serial(cx, serial),
-            None => only_token(cx, identified)?.into_iter().collect(),
+            Some(serial) => find_by_serial(cx, serial),
+            None => only_token(cx, resolution)?.into_iter().collect(),
         };
         // A client that names a user assumes that a success applies to that user.
         // A user who cannot be resolved owns no token.
-        if *identified != UserResolution::NoUser {
-            let belongs_to_user =
-                |owner: &Owner| matches!(identified, UserResolution::Known(user) if user.is(owner));
+        if *resolution != UserResolution::NoUser {
+            let belongs_to_user = |owner: &Owner| matches!(resolution, UserResolution::Known(user) if user.matches_owner(owner));
             serials.retain(|serial| {
                 cx.view.token(serial).is_some_and(|token| token.owner.as_ref().is_none_or(belongs_to_user))
             });
@@ -447,8 +444,8 @@ pub(crate) fn check_unless_garbled(
 }
 
 /// Returns the user's only token. The reason for a failure goes only to the audit log, to prevent user enumeration.
-fn only_token(cx: &mut Context<'_>, identified: &UserResolution) -> Result<Option<Serial>, Stop> {
-    let problem = match identified {
+fn only_token(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Option<Serial>, Stop> {
+    let problem = match resolution {
         UserResolution::NoUser => return Err(Refusal::NoSelection.into()),
         UserResolution::Unknown(user) => Refusal::UnknownUser(user.login.clone()).to_string(),
         UserResolution::Ambiguous(user) => Refusal::AmbiguousUser(user.login.clone()).to_string(),

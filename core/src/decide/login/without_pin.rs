@@ -51,7 +51,7 @@ pub(crate) fn check(
         cx.note_failure(FailureReason::NoMatchingToken);
         return Ok(Verdict::default());
     };
-    let submitted = &without_pin(cx, &token, response);
+    let submitted = &strip_pin(cx, &token, response);
     let is_first_use = is_unverified(&token.info);
     if is_first_use {
         change_token(cx, serial, |token| token.active = true);
@@ -66,7 +66,7 @@ pub(crate) fn check(
 }
 
 /// Strips the PIN, which users type out of habit and LinOTP's frontend sends.
-fn without_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, submitted: &SecretText) -> SecretText {
+fn strip_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, submitted: &SecretText) -> SecretText {
     let (token, prepends) = (effective_token(cx, token), cx.view.configuration().settings.prepends_pin());
     let split = token.token_type.rules().split(&token, OtpPinMode::IgnorePin, prepends, submitted.expose());
     if split.otp.is_empty() { submitted.clone() } else { SecretText::from(split.otp) }

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::policies::{PolicyTarget, is_on, is_set, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
-use crate::message::text::{CallText, MailText, OTP, SmsText};
+use crate::message::template::{CallText, MailText, OTP, SmsText};
 use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
@@ -148,11 +148,11 @@ pub fn sms_text(
     recipient: &Recipient,
     options: &BTreeMap<String, String>,
 ) -> Result<SmsText, Stop> {
-    let sent = options.get("data").or_else(|| options.get("message"));
-    if let Some(sent) = sent
+    let client_text = options.get("data").or_else(|| options.get("message"));
+    if let Some(client_text) = client_text
         && !is_on(cx, &ENFORCE_SMSTEXT, recipient.policy_subject())?
     {
-        return Ok(SmsText::new(sent));
+        return Ok(SmsText::new(client_text));
     }
     let policy_text = value(cx, &SMSTEXT, recipient.policy_subject())?.filter(|text| &**text != OTP);
     let challenge = options.get("challenge").map(String::as_str);
@@ -170,18 +170,18 @@ pub fn mail_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<MailText
 }
 
 pub fn call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText, Stop> {
-    let mut given = |action: &Action<Box<str>>| -> Result<Option<Box<str>>, Stop> {
+    let mut lookup = |action: &Action<Box<str>>| -> Result<Option<Box<str>>, Stop> {
         Ok(value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty()))
     };
-    let message = given(&VOICE_MESSAGE)?.unwrap_or_else(|| "{otp}".into());
-    Ok(CallText { message, language: given(&VOICE_LANGUAGE)? })
+    let message = lookup(&VOICE_MESSAGE)?.unwrap_or_else(|| "{otp}".into());
+    Ok(CallText { message, language: lookup(&VOICE_LANGUAGE)? })
 }
 
 /// Returns the provider for auto-enrollment notifications: the first `email::<provider>` in the policy. Fails if that
 /// provider does not exist.
 pub fn notifier(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<ProviderName>, Stop> {
-    let Some(written) = value(cx, &NOTIFY_AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
-    let Some(name) = words(&written).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
+    let Some(raw) = value(cx, &NOTIFY_AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
+    let Some(name) = words(&raw).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
     let name = ProviderName::from(name);
     if !cx.view.configuration().providers_of(Channel::Email).names.contains(&name) {
         return Err(Refusal::Other(format!("there is no email provider '{name}' for notifications")).into());
@@ -225,13 +225,12 @@ pub fn providers_in_policy(policy: &Policy, channel: Channel) -> Vec<&str> {
             Some(RawValue::On | RawValue::Off) | None => Vec::new(),
         },
         Some(Scope::Notification) if channel == Channel::Email => {
-            let written = items.iter().map(|(_, written)| written);
-            written
-                .filter_map(|written| match written {
-                    RawValue::Text(text) => text.strip_prefix("email::"),
-                    RawValue::On | RawValue::Off => None,
-                })
-                .collect()
+            let raw = items.iter().map(|(_, raw)| raw);
+            raw.filter_map(|raw| match raw {
+                RawValue::Text(text) => text.strip_prefix("email::"),
+                RawValue::On | RawValue::Off => None,
+            })
+            .collect()
         }
         _ => Vec::new(),
     }

@@ -14,12 +14,12 @@ use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::rights::selection::audit_realms;
-use crate::decide::stored::quota::{Quota, QuotaKind};
+use crate::decide::rights::token_selection::audit_realms;
+use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Effect, Refusal, Stop};
-use crate::message::text::{Content, MailText, MessageBody};
+use crate::message::template::{Content, MailText, MessageBody};
 use crate::message::{OutgoingMessage, ProviderRef};
 use crate::secret::{Purpose, Sealed, SecretText};
 use crate::token_info;
@@ -57,7 +57,7 @@ pub(crate) enum DeliveryMode {
 pub(crate) fn send(
     cx: &mut Context<'_>,
     message: OtpMessage<'_>,
-    when: DeliveryMode,
+    mode: DeliveryMode,
     compose: impl FnOnce(&mut Context<'_>, &Recipient) -> Result<MessageBody, Stop>,
 ) -> Result<(), Stop> {
     let OtpMessage { channel, trigger, otp, address_key: info_key } = message;
@@ -73,12 +73,12 @@ pub(crate) fn send(
         wording: compose(cx, &recipient)?,
     };
     // Background messages need no quota: each one follows a successful login.
-    if when == DeliveryMode::BeforeReply && channel != Channel::Push {
-        Quota::of_token(serial, token).consume(cx, QuotaKind::Message)?;
+    if mode == DeliveryMode::BeforeReply && channel != Channel::Push {
+        Quota::for_token(serial, token).consume(cx, QuotaKind::Message)?;
     }
     let exists = cx.view.unrecorded().record(&Key::Token(serial.clone())).is_some();
-    let enrolled = (when == DeliveryMode::BeforeReply && !exists).then(|| serial.clone());
-    enqueue(cx, PreparedMessage { channel, providers: names, content, enrolled }, when)
+    let enrolled = (mode == DeliveryMode::BeforeReply && !exists).then(|| serial.clone());
+    enqueue(cx, PreparedMessage { channel, providers: names, content, enrolled }, mode)
 }
 
 #[derive(Debug)]
@@ -93,7 +93,7 @@ pub(crate) struct PreparedMessage {
 pub(crate) fn enqueue(
     cx: &mut Context<'_>,
     prepared: PreparedMessage,
-    when: DeliveryMode,
+    mode: DeliveryMode,
 ) -> Result<(), Stop> {
     let PreparedMessage { channel, providers: names, content, enrolled } = prepared;
     let id = &TransactionId::from(content.transaction.as_str());
@@ -103,13 +103,13 @@ pub(crate) fn enqueue(
         channel,
         providers: names.clone(),
         content: sealed,
-        challenge: (when == DeliveryMode::BeforeReply).then(|| id.clone()),
+        challenge: (mode == DeliveryMode::BeforeReply).then(|| id.clone()),
         enrolled,
-        claimed_until: if when == DeliveryMode::BeforeReply { now.plus_seconds(CLAIM_SECONDS) } else { now },
+        claimed_until: if mode == DeliveryMode::BeforeReply { now.plus_seconds(CLAIM_SECONDS) } else { now },
         expires_at: now.plus_seconds(MESSAGE_TTL_SECONDS),
     };
     cx.view.put(Key::Message(id.clone()), Record::Message(Arc::new(message)));
-    if when == DeliveryMode::BeforeReply {
+    if mode == DeliveryMode::BeforeReply {
         let providers = existing_providers(cx, channel, &names);
         let outgoing = OutgoingMessage { id: id.clone(), channel, providers, content };
         cx.effects.push(Effect::Deliver(Box::new(outgoing)));
@@ -212,8 +212,8 @@ impl Request for FinishDelivery {
 /// Refunds the quota for an undelivered message and deletes the challenges that expect the same code.
 fn roll_back(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
     let Some(token) = cx.view.token(&challenge.serial) else { return };
-    let sent = if channel == Channel::Push { QuotaKind::Prompt } else { QuotaKind::Message };
-    Quota::of_token(&challenge.serial, &token).refund(cx, sent);
+    let kind = if channel == Channel::Push { QuotaKind::Prompt } else { QuotaKind::Message };
+    Quota::for_token(&challenge.serial, &token).refund(cx, kind);
     for key in cx.view.index(&IndexKey::ChallengesOfToken(challenge.serial.clone())) {
         if let Some(Record::Challenge(other)) = cx.view.get(&key)
             && challenge.is_copy_of(&other)
@@ -254,8 +254,8 @@ impl Request for ClaimMessage {
         if cx.facts.now < message.claimed_until {
             return Ok(None);
         }
-        let opened = cx.facts.keyring.open(Purpose::Message, self.id.as_str(), &message.content)?;
-        let content: Option<Content> = serde_json::from_slice(&opened).ok();
+        let plaintext = cx.facts.keyring.open(Purpose::Message, self.id.as_str(), &message.content)?;
+        let content: Option<Content> = serde_json::from_slice(&plaintext).ok();
         let content = content.filter(|content| {
             // A notice may be about a token that was deleted.
             let is_notice = matches!(content.wording, MessageBody::Notice(_));

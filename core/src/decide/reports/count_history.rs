@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::count::{Counts, Tally, TokenStatus, each_token_of, is_in_realm};
+use super::token_counts::{Counts, Tally, TokenStatus, each_token_in_realm, is_in_realm};
 use crate::audit::{HistoryRow, ReportRowV1};
 use crate::context::{Context, Request};
-use crate::decide::policies::local_time;
+use crate::decide::policy_lookup::local_time;
 use crate::decide::rights::visible_realms;
 use crate::decision::Stop;
 use crate::policy::action_syntax::{RawValue, parse_items};
@@ -36,13 +36,13 @@ pub(crate) fn record_count_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     }
     // The method name is used only to label the report rows.
     let (_, method) = cx.facts.caller.action.split_once('/').unwrap_or_default();
-    let touched: BTreeSet<RealmName> = changes
+    let affected_realms: BTreeSet<RealmName> = changes
         .iter()
         .flat_map(|change| [&change.before, &change.after])
         .flatten()
         .flat_map(|token| counted_realms(token))
         .collect();
-    for realm in touched {
+    for realm in affected_realms {
         let statuses = reported_statuses(cx, &realm)?;
         if statuses.is_empty() {
             continue;
@@ -116,7 +116,7 @@ fn count(
     }
     let changed: BTreeSet<&str> = changes.iter().map(|change| change.serial.as_str()).collect();
     let mut tally = Tally::default();
-    each_token_of(state, realm, &mut |serial, token| {
+    each_token_in_realm(state, realm, &mut |serial, token| {
         if !changed.contains(serial) {
             tally.add(statuses, token);
         }
@@ -142,7 +142,7 @@ pub(crate) fn reported_statuses(
         action: None,
         set_only: false,
         selection: Precedence::Strict,
-        complete: false,
+        all_conditions: false,
     };
     // Omit user and client, because the report does not depend on who changed the token.
     let subject = Subject { realm: Some(realm.as_str()), time: Some(local_time(cx)), ..Subject::default() };

@@ -1,6 +1,6 @@
 //! Global permissions, which are independent of realms: configuration, audit log, tools, monitoring and cluster.
 
-use super::super::policies::{PolicyTarget, subject};
+use super::super::policy_lookup::{PolicyTarget, subject};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::facts::is_api_key;

@@ -10,7 +10,7 @@ use super::rights;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::without_pin::effective_token;
-use crate::decide::policies::{named_value, value};
+use crate::decide::policy_lookup::{named_value, value};
 use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
@@ -54,7 +54,7 @@ pub struct Account {
     /// The token limit from the `maxtoken` policy.
     pub tokens_max: Option<i64>,
     /// The per-type token limits from the `maxtoken<TYPE>` policies.
-    pub types_max: BTreeMap<TokenType, i64>,
+    pub type_limits: BTreeMap<TokenType, i64>,
     /// The token types that the user may enroll and, where required, activate.
     pub types: Vec<TokenType>,
     /// The PIN requirements. `None` if the user may not set a PIN or logins do not use one.
@@ -119,7 +119,7 @@ impl Account {
             limit.is_none_or(|limit| i64::try_from(count).is_ok_and(|count| count < limit))
         };
         let within_limit = has_room(counted().count(), self.tokens_max)
-            && has_room(same_type, self.types_max.get(&token_type).copied());
+            && has_room(same_type, self.type_limits.get(&token_type).copied());
         self.types.contains(&token_type) && (within_limit || (token_type == TokenType::Tan && same_type > 0))
     }
 
@@ -161,11 +161,11 @@ impl SelfServiceAction for ShowAccount {
                 }
             }
         }
-        let mut types_max = BTreeMap::new();
+        let mut type_limits = BTreeMap::new();
         for token_type in TokenType::ALL {
             let limit =
                 named_value::<i64>(cx, Scope::Enrollment, &max_token_of_type(token_type.name()), target)?;
-            types_max.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
+            type_limits.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
         let has_domain = value(cx, &FIDO2_RP_ID, target)?.is_some();
         let is_offered = |token_type: &TokenType| {
@@ -173,7 +173,7 @@ impl SelfServiceAction for ShowAccount {
                 && rights::activate_action(*token_type).is_none_or(|right| actions.contains(right))
                 && (has_domain || *token_type != TokenType::Fido2)
         };
-        let closest = rights::most_specific_actions(cx, target)?;
+        let specific = rights::most_specific_actions(cx, target)?;
         Ok(Box::new(Account {
             login_page: LoginPageInfo::of(cx)?,
             user: session.user.clone(),
@@ -181,11 +181,11 @@ impl SelfServiceAction for ShowAccount {
             tokens: own_tokens(cx, session)?,
             second_factors: session.second_factors(cx).map(|tokens| to_own_tokens(cx, tokens))?,
             types: TokenType::ALL.iter().copied().filter(is_offered).collect(),
-            advertised_actions: actions.iter().copied().filter(|name| closest.contains(*name)).collect(),
+            advertised_actions: actions.iter().copied().filter(|name| specific.contains(*name)).collect(),
             actions,
             values,
             tokens_max: value(cx, &MAXTOKEN, target)?.filter(|limit| *limit >= 0),
-            types_max,
+            type_limits,
             pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::of(cx, target)?) } else { None },
             needs_step_up: session.needs_step_up(cx)?,
             is_verified_upstream: is_verified_upstream(cx, &session.user)?,

@@ -7,8 +7,8 @@ use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, non_empty};
 use crate::decide::login::autoenroll::may_finish;
 use crate::decide::login::validate::UsedToken;
-use crate::decide::messages::notice::{TokenEvent, notify_owner};
-use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::messages::notifications::{TokenEvent, notify_owner};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_first_pin, set_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
@@ -73,7 +73,7 @@ impl SelfServiceAction for EnrollmentStep {
                 }
                 pending::renew(cx, &session.user, &serial)?
             }
-            Self::Register { serial, attestation: made, pin } => {
+            Self::Register { serial, attestation, pin } => {
                 let (serial, token) = pending_token(cx, session, serial.as_deref())?;
                 session.require_can_finish(cx, &token)?;
                 set_first_pin(cx, session, (&serial, &token), pin.as_ref())?;
@@ -81,7 +81,7 @@ impl SelfServiceAction for EnrollmentStep {
                     cx,
                     &session.user,
                     &serial,
-                    required(made.as_deref(), "attestationResponse")?,
+                    required(attestation.as_deref(), "attestationResponse")?,
                 )?;
                 session.confirm(cx);
                 EnrolledToken { serial, seed_text: None, otpauth_url: None, detail: Vec::new() }
@@ -107,8 +107,8 @@ impl SelfServiceAction for FollowLink {
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {
-        let waiting = session.tokens(cx)?.pop().filter(|_| session.kind == SessionKind::Link);
-        let (serial, token) = waiting.ok_or(Refusal::NoSession)?;
+        let pending_token = session.tokens(cx)?.pop().filter(|_| session.kind == SessionKind::Link);
+        let (serial, token) = pending_token.ok_or(Refusal::NoSession)?;
         // A link sent during login required only the password, which is no longer enough once the user has a second
         // factor.
         if EnrollmentOrigin::Login.is_origin_of(&token) && !may_finish(cx, &session.user)? {

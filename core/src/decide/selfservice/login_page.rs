@@ -4,7 +4,7 @@ use std::str;
 
 use crate::context::{Context, Request};
 use crate::decide::login::passkey::{BeginPasskey, PasskeyChallenge};
-use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
 use crate::decide::pin::store_pin;
-use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::session::Session;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
@@ -24,7 +24,8 @@ use crate::user_input::composed;
 
 /// Character classes in matching order; anything else is class `o`. As in LinOTP, `;-_` is a range, so the hyphen is
 /// not a special character.
-const GROUPS: [(char, &str); 3] = [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:,;-_<>+*!/()=?$§%&#~^]")];
+const CHAR_CLASSES: [(char, &str); 3] =
+    [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:,;-_<>+*!/()=?$§%&#~^]")];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PinRule {
@@ -66,7 +67,7 @@ impl PinRule {
         if self.groups.is_empty() {
             return Ok(());
         }
-        let found = groups_in(settings, &pin)?;
+        let found = char_classes(settings, &pin)?;
         if let Some(other) = found.iter().find(|group| self.forbids_others && !self.groups.contains(**group))
         {
             return invalid(format!("the PIN must not contain {}", name(*other)));
@@ -80,18 +81,18 @@ impl PinRule {
     }
 }
 
-fn groups_in(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusal> {
+fn char_classes(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusal> {
     let mut patterns = Vec::new();
-    for (group, fallback) in GROUPS {
+    for (group, fallback) in CHAR_CLASSES {
         let key = format!("linotpPolicy.pin_{group}");
         let pattern = UnanchoredRegex::parse(settings.text(&key).unwrap_or(fallback));
         patterns.push((group, pattern.map_err(|error| Refusal::Other(format!("setting {key}: {error}")))?));
     }
-    let group_of = |letter: char| {
+    let classify = |letter: char| {
         let found = patterns.iter().find(|(_, pattern)| pattern.is_match(letter.encode_utf8(&mut [0; 4])));
         found.map_or('o', |(group, _)| *group)
     };
-    Ok(pin.chars().map(group_of).collect())
+    Ok(pin.chars().map(classify).collect())
 }
 
 const fn name(group: char) -> &'static str {
@@ -145,8 +146,8 @@ pub(super) fn inherit_pin(
 ) -> Result<(), Stop> {
     let pin = match &token.pin {
         Pin::Reversible(sealed) => {
-            let opened = cx.facts.keyring.open(Purpose::UserPin, from.as_str(), sealed)?;
-            store_pin(cx, to, &String::from_utf8_lossy(&opened), true)?
+            let plaintext = cx.facts.keyring.open(Purpose::UserPin, from.as_str(), sealed)?;
+            store_pin(cx, to, &String::from_utf8_lossy(&plaintext), true)?
         }
         Pin::Unset | Pin::Hashed(_) => token.pin.clone(),
     };

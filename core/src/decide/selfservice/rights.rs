@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::context::Context;
-use crate::decide::policies::{PolicyTarget, subject};
+use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::selfservice::{ACTIVATE_PUSH_TOKEN, ACTIVATE_QR_TOKEN};

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account;
+use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
 use crate::decide::login::autoenroll::may_finish;
-use crate::decide::login::forward::is_forwarded;
+use crate::decide::login::forward_server::is_forwarded;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
-use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
@@ -44,7 +44,7 @@ pub trait SelfServiceAction: Send + Sync {
     }
 
     /// See [`Request::on_delivery_failure`].
-    fn undelivered(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
+    fn on_delivery_failure(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
         let _ = challenge;
         reply
     }
@@ -63,7 +63,7 @@ impl<E: SelfServiceAction> Request for InSession<E> {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn on_delivery_failure(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
-        E::undelivered(reply, challenge)
+        E::on_delivery_failure(reply, challenge)
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<E::Reply, Stop> {
@@ -93,7 +93,7 @@ impl Session {
         SessionCredential { kind, secret }: &SessionCredential,
     ) -> Result<Self, Stop> {
         let key = kind.key(secret);
-        let record = Arc::unwrap_or_clone(sessions::live(cx, &key).ok_or(Refusal::NoSession)?);
+        let record = Arc::unwrap_or_clone(sessions::get_unexpired(cx, &key).ok_or(Refusal::NoSession)?);
         // LinOTP's cookie is readable by scripts and appears in URLs, so it is bound to the client address. The
         // portal's cookie has neither weakness, and phones change networks.
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
@@ -109,7 +109,7 @@ impl Session {
             let unavailable = Refusal::Other("the resolver is unavailable".to_owned());
             return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
         };
-        if !account::allows(cx, &user)? {
+        if !account_status::allows(cx, &user)? {
             return Err(Refusal::NoSession.into());
         }
         cx.session = Some(key.clone());
@@ -118,7 +118,7 @@ impl Session {
     }
 
     fn save(self, cx: &mut Context<'_>) {
-        if sessions::live(cx, &self.key).is_some_and(|stored| *stored != self.record) {
+        if sessions::get_unexpired(cx, &self.key).is_some_and(|stored| *stored != self.record) {
             cx.view.put(self.key, Record::Session(Arc::new(self.record)));
         }
     }
@@ -129,7 +129,7 @@ impl Session {
 
     /// Ends the user's other sessions. Enrollment links stay valid, because the helpdesk may have just sent one.
     pub(super) fn end_others(&self, cx: &mut Context<'_>) {
-        for (key, other) in sessions::of_owner(cx, &self.record.owner) {
+        for (key, other) in sessions::list_by_owner(cx, &self.record.owner) {
             if key != self.key && other.stage != SessionStage::Invited {
                 cx.view.delete(key);
             }
@@ -310,7 +310,7 @@ impl Request for SignOut {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let key = self.0.kind.key(&self.0.secret);
-        if let Some(session) = sessions::live(cx, &key) {
+        if let Some(session) = sessions::get_unexpired(cx, &key) {
             (cx.audit.user, cx.audit.realm) = ((*session.login).into(), session.realm.as_str().into());
             cx.view.delete(key);
         }

@@ -4,15 +4,15 @@ pub use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account;
+use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, split_login};
 use crate::decide::login::attempt::append_audit_detail;
-use crate::decide::login::fallback::verify_password;
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
+use crate::decide::login::tokenless_user::verify_password;
 use crate::decide::login::validate::Check;
 use crate::decide::login::without_pin;
-use crate::decide::policies::PolicyTarget;
+use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
 use crate::decide::stored::sessions;
@@ -55,15 +55,15 @@ impl Request for SignIn {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         sessions::require_level(cx)?;
         let entry = self.kind.entry();
-        let admitted = match &self.credentials {
+        let outcome = match &self.credentials {
             Credentials::Password(fields) => fields.authenticate(cx, entry, false)?,
             Credentials::SingleStep(fields) => fields.authenticate(cx, entry, true)?,
             Credentials::Passkey(passkey) => {
                 passkey.owner(cx, entry)?.filter(is_regular_user).map(|user| (user, AuthLevel::SecondFactor))
             }
         };
-        cx.audit.success = matches!(admitted, Some((_, AuthLevel::PasswordOnly | AuthLevel::SecondFactor)));
-        let Some((user, level)) = admitted else { return Ok(None) };
+        cx.audit.success = matches!(outcome, Some((_, AuthLevel::PasswordOnly | AuthLevel::SecondFactor)));
+        let Some((user, level)) = outcome else { return Ok(None) };
         let stage =
             if level == AuthLevel::AwaitingFactor { SessionStage::Password } else { SessionStage::Complete };
         let seconds = cx.view.configuration().settings.selfservice_seconds();
@@ -98,7 +98,7 @@ impl SignInFields {
             cx.note_failure(FailureReason::UnknownUser);
             return Ok(None);
         };
-        if !account::allows(cx, &user)? {
+        if !account_status::allows(cx, &user)? {
             return Ok(None);
         }
         // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
@@ -109,8 +109,8 @@ impl SignInFields {
         }
         // The login page needs this before the user is known, so it cannot vary by user.
         let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
-        let owned = Enrollment::of(cx, &user)?.completed;
-        let has_factor = owned != TokenOwnership::NoTokens;
+        let ownership = Enrollment::of(cx, &user)?.completed;
+        let has_factor = ownership != TokenOwnership::NoTokens;
         if !requires_mfa || (!has_factor && allows(cx, PolicyTarget::user(&user), MFA_PASS_ON_NO_TOKEN.name)?)
         {
             return Ok(Some((user, AuthLevel::PasswordOnly)));
@@ -122,19 +122,21 @@ impl SignInFields {
         let is_upstream = is_verified_upstream(cx, &user)?;
         let mut tokens = second_factors(cx, &user, SessionStage::Password)?;
         tokens.retain(|(_, token)| token.active);
-        let verdict =
-            if !tokens.is_empty() && !is_upstream && (!single_step || owned == TokenOwnership::OtherRealms) {
-                let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();
-                let auth = AuthContext::direct(cx, entry, Some(&user));
-                without_pin::check(cx, auth, &serials, &self.otp, None)?
-            } else {
-                // Without a token, include the password: it may trigger auto-assignment or auto-enrollment.
-                let has_own_pin = if is_upstream { single_step } else { owned == TokenOwnership::ThisRealm };
-                let password = if has_own_pin { "" } else { self.password.expose() };
-                let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
-                Check { pass, source: entry.into(), ..Check::default() }
-                    .check(cx, &UserResolution::Known(user.clone()))?
-            };
+        let verdict = if !tokens.is_empty()
+            && !is_upstream
+            && (!single_step || ownership == TokenOwnership::OtherRealms)
+        {
+            let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();
+            let auth = AuthContext::direct(cx, entry, Some(&user));
+            without_pin::check(cx, auth, &serials, &self.otp, None)?
+        } else {
+            // Without a token, include the password: it may trigger auto-assignment or auto-enrollment.
+            let has_own_pin = if is_upstream { single_step } else { ownership == TokenOwnership::ThisRealm };
+            let password = if has_own_pin { "" } else { self.password.expose() };
+            let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
+            Check { pass, source: entry.into(), ..Check::default() }
+                .check(cx, &UserResolution::Known(user.clone()))?
+        };
         Ok(verdict.accepted.then_some((user, AuthLevel::SecondFactor)))
     }
 
@@ -142,13 +144,14 @@ impl SignInFields {
     /// address.
     fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
         let configuration = cx.view.configuration();
-        let known = |name: &str| {
+        let find_realm = |name: &str| {
             Some(RealmName::normalized(name)).filter(|name| configuration.realms.contains_key(name))
         };
-        let chosen = self.realm.as_deref().and_then(known).or_else(|| configuration.settings.default_realm());
-        let (login, named) = split_login(&self.login);
+        let chosen =
+            self.realm.as_deref().and_then(find_realm).or_else(|| configuration.settings.default_realm());
+        let (login, suffix) = split_login(&self.login);
         cx.audit.user = self.login.as_str().into();
-        for (login, realm) in [(self.login.as_str(), chosen), (login, named.and_then(known))] {
+        for (login, realm) in [(self.login.as_str(), chosen), (login, suffix.and_then(find_realm))] {
             let Some(realm) = realm else { continue };
             let params =
                 UserParams { user: login.to_owned(), realm: Some(realm.to_string()), res_conf: None };

@@ -86,7 +86,7 @@ pub(crate) fn issue(
     session: SessionV1,
 ) -> Result<IssuedSession, Refusal> {
     require_level(cx)?;
-    let mut others = of_owner(cx, &session.owner);
+    let mut others = list_by_owner(cx, &session.owner);
     others.retain(|(_, other)| other.stage == session.stage);
     others.sort_by_key(|(_, other)| std::cmp::Reverse(other.expires_at));
     for (key, _) in others.into_iter().skip(SESSIONS_MAX - 1) {
@@ -99,13 +99,13 @@ pub(crate) fn issue(
 }
 
 /// Returns the session unless it has expired.
-pub(crate) fn live(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {
+pub(crate) fn get_unexpired(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {
     let Some(Record::Session(session)) = cx.view.get(key) else { return None };
     (cx.facts.now < session.expires_at).then_some(session)
 }
 
 /// Returns a user's unexpired sessions and links.
-pub(crate) fn of_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
+pub(crate) fn list_by_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
     let keys = cx.view.index(&IndexKey::SessionsOfOwner(owner.clone()));
-    keys.into_iter().filter_map(|key| live(cx, &key).map(|session| (key, session))).collect()
+    keys.into_iter().filter_map(|key| get_unexpired(cx, &key).map(|session| (key, session))).collect()
 }

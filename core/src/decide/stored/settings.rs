@@ -9,7 +9,7 @@ use crate::user::SettingKey;
 use std::sync::Arc;
 
 /// The key of the configuration's last-modified timestamp.
-pub(crate) const STAMP: &str = "Config";
+pub(crate) const MODIFIED_KEY: &str = "Config";
 
 pub(crate) fn set_plain(cx: &mut Context<'_>, key: &str, value: &str) {
     let setting = SettingV1 {
@@ -39,12 +39,12 @@ pub(crate) fn remove_setting(cx: &mut Context<'_>, key: &str) {
 }
 
 /// Updates the configuration's last-modified timestamp, which monitoring reports.
-pub(crate) fn stamp(cx: &mut Context<'_>) {
-    let text = date_and_time(cx.facts.now);
-    set_plain(cx, STAMP, &text);
+pub(crate) fn mark_modified(cx: &mut Context<'_>) {
+    let text = format_timestamp(cx.facts.now);
+    set_plain(cx, MODIFIED_KEY, &text);
 }
 
 /// Formats as `YYYY-MM-DD HH:MM:SS.mmm000` in UTC.
-fn date_and_time(at: UnixMillis) -> String {
+fn format_timestamp(at: UnixMillis) -> String {
     at.format("%F %T%.6f")
 }

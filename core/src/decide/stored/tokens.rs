@@ -1,7 +1,7 @@
 //! Changes and removes existing tokens.
 
 use crate::context::Context;
-use crate::decide::usage::lock;
+use crate::decide::usage::lockout;
 use crate::record::{IndexKey, Key, TokenV1};
 use crate::user::Serial;
 
@@ -29,9 +29,9 @@ pub(crate) fn change_token(cx: &mut Context<'_>, serial: &Serial, change: impl F
 /// Resets a token's fail counter and lockout history.
 pub(crate) fn clear_failures(cx: &mut Context<'_>, serial: &Serial) {
     let stored = cx.view.usage(serial);
-    if lock::has_failures(&stored) {
+    if lockout::has_failures(&stored) {
         let mut usage = crate::record::UsageV1::clone(&stored);
-        lock::clear(&mut usage);
+        lockout::clear(&mut usage);
         cx.view.put_usage(serial, usage);
     }
 }

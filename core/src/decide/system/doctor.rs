@@ -53,7 +53,7 @@ impl Request for CheckConfiguration {
         let configuration = cx.view.configuration();
         let mut findings = permissive_settings(&configuration);
         findings.extend(policies::risky_actions(&configuration));
-        findings.extend(administrators::without_second_factor(cx)?);
+        findings.extend(administrators::check_second_factor(cx)?);
         findings.extend(policies::missing_defaults(&configuration));
         findings.extend(unsigned_radius_clients(&configuration));
         Ok(findings)

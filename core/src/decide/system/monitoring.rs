@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::settings::flat_config;
-use super::subscription::{installed, license_problem};
+use super::subscription::{installed_license, license_problem};
 use crate::context::{Context, Request};
 use crate::decide::directory::search_users;
-use crate::decide::reports::count::{Counts, Tally, TokenStatus, each_token, each_token_of, is_in_realm};
+use crate::decide::reports::token_counts::{
+    Counts, Tally, TokenStatus, each_token, each_token_in_realm, is_in_realm,
+};
 use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
-use crate::license::{Volume, used};
+use crate::license::{Volume, count_usage};
 use crate::policy::catalogue::access::{ACTIVE_USERS, CONFIG, LICENSE, STORAGE_ENCRYPTION, TOKENS, USERINFO};
 use crate::record::{OwnerHead, ResolverKind};
 use crate::resolver_name::name_of;
@@ -166,12 +168,12 @@ impl Request for CheckLicense {
         require(cx, &LICENSE)?;
         cx.audit.success = true;
         let configuration = cx.view.configuration();
-        let Some(license) = installed(&configuration.settings) else { return Ok(LicenseUsage::None) };
+        let Some(license) = installed_license(&configuration.settings) else { return Ok(LicenseUsage::None) };
         if let Some(problem) = license_problem(cx, &license)? {
             return Ok(LicenseUsage::Invalid(problem));
         }
         let state = cx.view.unrecorded();
-        Ok(LicenseUsage::Valid(license.volume().map(|volume| (volume, used(state, volume)))))
+        Ok(LicenseUsage::Valid(license.volume().map(|volume| (volume, count_usage(state, volume)))))
     }
 }
 
@@ -227,7 +229,7 @@ impl Request for CountActiveUsers {
         let mut counts = UserCounts::new();
         for realm in visible {
             let mut owners: BTreeSet<Owner> = BTreeSet::new();
-            each_token_of(state, &realm, &mut |_, token| {
+            each_token_in_realm(state, &realm, &mut |_, token| {
                 owners.extend(token.owner.filter(|_| token.active).map(OwnerHead::to_owner));
             });
             let mut resolvers: BTreeMap<String, u64> = BTreeMap::new();
@@ -315,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn the_encryption_works() {
+    fn encryption_self_test_passes() {
         assert_eq!(state().run(&CheckEncryption), Ok(true));
     }
 }

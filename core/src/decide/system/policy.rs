@@ -4,35 +4,35 @@
 //! precondition of the transaction, so if two changes would together lock out all administrators, the second is retried
 //! and rejected.
 
+mod conditional_update;
 mod effective;
 mod explain;
+mod field_errors;
 mod preview;
-mod show;
-mod update;
-mod validation;
-mod writers;
+mod query;
+mod write_access;
 
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::context::{Context, Request, seals_urls};
-use crate::decide::stored::settings::stamp;
+use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::forward::{ForwardError, SEAL_CONTEXT, seal_secrets};
+use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, seal_secrets};
 use crate::policy::validate::{InvalidAction, check_actions, lockout_risk, normalize_policy};
 use crate::policy::{Policy, PolicyChanges, Scope, import_export};
 use crate::record::{Key, PolicyV1, Record};
 use crate::secret::{Purpose, SealError};
 use crate::user::PolicyName;
 
+pub use conditional_update::{PolicyUpdateOutcome, UpdatePolicy};
 pub use effective::{EffectiveRule, GetEffectiveRules};
 pub use explain::{ExplainPolicy, PolicyExplanation};
+pub use field_errors::{PolicyField, PolicyFieldError};
 pub use preview::{ActionEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
-pub use show::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
-pub use update::{PolicyUpdateOutcome, UpdatePolicy};
-pub use validation::{PolicyField, PolicyFieldError};
-pub use writers::PolicyWriters;
+pub use query::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
+pub use write_access::PolicyWriters;
 
 const FIELD_BYTES_MAX: usize = 64 * 1024;
 
@@ -229,8 +229,8 @@ pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
     let passwords = seals_urls(cx);
     let keyring = cx.facts.keyring;
     let random = &mut cx.random;
-    let sealed = seal_secrets(action, passwords, |clear| -> Result<String, SealError> {
-        let sealed = keyring.seal(Purpose::Policy, SEAL_CONTEXT, clear.as_bytes(), random.bytes())?;
+    let sealed = seal_secrets(action, passwords, |plaintext| -> Result<String, SealError> {
+        let sealed = keyring.seal(Purpose::Policy, SEAL_CONTEXT, plaintext.as_bytes(), random.bytes())?;
         Ok(sealed.to_text())
     });
     sealed.map_err(|error| match error {
@@ -270,7 +270,7 @@ impl Request for SetPolicy {
             }
         }
         Writer::new(cx).write(cx, name, self.record(), self.enforce)?;
-        stamp(cx);
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(name.to_owned())
     }
@@ -297,7 +297,7 @@ impl Request for DelPolicy {
             }
         }
         if !deleted.is_empty() {
-            stamp(cx);
+            mark_modified(cx);
         }
         cx.audit.success = true;
         Ok(deleted)
@@ -334,10 +334,10 @@ impl Request for ImportPolicy {
             cx.view.discard_writes();
             cx.view
                 .override_configuration(Arc::new(writer.configuration.with_policy_changes(&writer.changed)));
-            imported.writers = Some(writers::writers(cx)?);
+            imported.writers = Some(write_access::writers(cx)?);
             cx.audit.info = format!("dry run: {} policies would be imported", imported.count()).into();
         } else {
-            stamp(cx);
+            mark_modified(cx);
         }
         cx.audit.success = true;
         Ok(imported)

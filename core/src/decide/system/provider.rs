@@ -14,10 +14,10 @@ pub(crate) use self::legacy::{LegacyProviderKey, is_legacy_provider};
 pub use self::list::{ListProviders, ListedProvider, ProviderUsage};
 use crate::context::{Context, Request};
 use crate::decide::messages::compose::policies_using_provider;
-use crate::decide::stored::settings::{set_plain, stamp};
+use crate::decide::stored::settings::{mark_modified, set_plain};
 use crate::decision::{Refusal, Stop};
-use crate::fields::mask::{mask, unmask};
-use crate::message::class::ProviderClass;
+use crate::fields::secret_masking::{mask, unmask};
+use crate::message::provider_class::ProviderClass;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, ProviderV1, Record, SettingV1, SettingValue};
 use crate::sealed_fields::{managed_context, provider_context};
@@ -132,7 +132,7 @@ impl Request for SetProvider {
         if self.default || cx.view.configuration().providers_of(channel).names.is_empty() {
             set_default(cx, channel, &name);
         }
-        stamp(cx);
+        mark_modified(cx);
         audit_success(cx, channel, &name);
         Ok(())
     }
@@ -290,7 +290,7 @@ impl Request for DelProvider {
             cx.view.delete(Key::Setting(SettingKey::from(channel.default_key())));
         }
         cx.view.delete(Key::Provider(channel, name.clone()));
-        stamp(cx);
+        mark_modified(cx);
         audit_success(cx, channel, &name);
         Ok(ProviderChangeOutcome::Applied)
     }
@@ -309,7 +309,7 @@ impl Request for SetDefaultProvider {
             )));
         }
         set_default(cx, channel, &name);
-        stamp(cx);
+        mark_modified(cx);
         audit_success(cx, channel, &name);
         Ok(ProviderChangeOutcome::Applied)
     }

@@ -1,15 +1,15 @@
 //! The system configuration.
 
-mod form;
-mod listing;
+mod conditional_update;
+mod flat_table;
 
-use crate::decide::stored::settings::{remove_setting, set_plain, stamp};
+use crate::decide::stored::settings::{mark_modified, remove_setting, set_plain};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-pub use self::form::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
-pub(crate) use self::listing::{ciphertext, flat_config};
-use self::listing::{display_value, value};
+pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
+pub(crate) use self::flat_table::{ciphertext, flat_config};
+use self::flat_table::{display_value, value};
 use super::provider::LegacyProviderKey;
 use crate::context::{Context, Request};
 use crate::decide::users::resolver::ResolverField;
@@ -18,8 +18,8 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
 use crate::settings::{check, is_always_secret, stored_key, stored_value};
+use crate::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
-use crate::zone::{WallTime, Zone};
 
 const KEY_MAX: usize = 255;
 
@@ -30,7 +30,7 @@ const MASK: &str = "XXXXXXXX";
 const CONTROL_PARAMETERS: [&str; 4] = ["session", "httperror", "client", "csrf_token"];
 
 /// Key prefixes that are read-only in the configuration calls, each with a hint for the error message.
-const RESERVED: [(&[&str], &str); 5] = [
+const RESERVED_PREFIXES: [(&[&str], &str); 5] = [
     (&["useridresolver."], "use system/setRealm or system/delRealm to change realms"),
     (
         &["passwdresolver.", "ldapresolver.", "sqlresolver.", "httpresolver."],
@@ -165,7 +165,8 @@ impl Entry<'_> {
 
 fn writable_key(key: &str) -> Result<&str, Refusal> {
     let stored = stored_key(key);
-    let reserved = RESERVED.iter().find(|(prefixes, _)| prefixes.iter().any(|text| stored.starts_with(text)));
+    let reserved =
+        RESERVED_PREFIXES.iter().find(|(prefixes, _)| prefixes.iter().any(|text| stored.starts_with(text)));
     let problem = if stored.is_empty() {
         "the key must not be empty"
     } else if stored.len() > KEY_MAX {
@@ -200,7 +201,7 @@ impl Request for SetConfig {
             Self::Bulk(parameters) => set_all(cx, parameters)?,
         };
         if !names.is_empty() {
-            stamp(cx);
+            mark_modified(cx);
         }
         cx.audit.success = true;
         let zone = self.value_of(TIME_ZONE).and_then(|text| Zone::parse(&stored_value(TIME_ZONE, text)));
@@ -268,7 +269,7 @@ impl Request for SetDefault {
             )
             .into());
         }
-        stamp(cx);
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(set)
     }
@@ -283,7 +284,7 @@ impl Request for DelConfig {
         let key = required(self.key.as_deref(), "key")?;
         cx.note(key);
         remove(cx, key)?;
-        stamp(cx);
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(key.to_owned())
     }
@@ -357,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn one_entry_is_set_read_and_deleted_in_both_spellings() {
+    fn keys_work_with_and_without_the_prefix() {
         let mut state = TestState::new();
         let reply = state.run(&single("linotp.DefaultOtpLen", "8", ""));
         assert_eq!(reply.unwrap().names, ["setConfig linotp.DefaultOtpLen"]);

@@ -6,10 +6,10 @@
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 
 use crate::context::{Context, Request};
-use crate::decide::stored::settings::{set_plain, set_secret, stamp};
+use crate::decide::stored::settings::{mark_modified, set_plain, set_secret};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
-use crate::license::{License, Volume, used};
+use crate::license::{License, Volume, count_usage};
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
 use crate::time::{DateTime, UnixMillis};
@@ -17,7 +17,7 @@ use crate::time::{DateTime, UnixMillis};
 /// Setting that holds the hex-encoded file.
 const LICENSE: &str = "license";
 /// Setting that holds the file's signature prefix and installation date, for licences that last a number of days.
-const INSTALLED: &str = "license_duration";
+const INSTALL_DATE_KEY: &str = "license_duration";
 /// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
 const PUBLIC_KEY: &str = "license.public_key";
 
@@ -52,7 +52,7 @@ pub struct Subscription {
 
 /// Returns the installed file, or `None` if there is none, or it can no longer be read.
 #[must_use]
-pub fn installed(settings: &Settings) -> Option<License> {
+pub fn installed_license(settings: &Settings) -> Option<License> {
     let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENSE)?.trim().as_bytes()).ok()?;
     License::parse(&String::from_utf8_lossy(&bytes)).ok()
 }
@@ -65,7 +65,7 @@ impl Request for GetSupportInfo {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<(String, String)>, Stop> {
         cx.audit.success = true;
         let configuration = cx.view.configuration();
-        Ok(installed(&configuration.settings).map(|license| license.entries).unwrap_or_default())
+        Ok(installed_license(&configuration.settings).map(|license| license.entries).unwrap_or_default())
     }
 }
 
@@ -76,7 +76,7 @@ impl Request for IsSupportValid {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<String>, Stop> {
         let configuration = cx.view.configuration();
-        let Some(license) = installed(&configuration.settings) else {
+        let Some(license) = installed_license(&configuration.settings) else {
             cx.audit.success = true;
             return Ok(None);
         };
@@ -97,10 +97,10 @@ impl Request for ShowSubscription {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<Subscription>, Stop> {
         let configuration = cx.view.configuration();
         cx.audit.success = true;
-        let Some(license) = installed(&configuration.settings) else { return Ok(None) };
+        let Some(license) = installed_license(&configuration.settings) else { return Ok(None) };
         let problem = license_problem(cx, &license)?;
         let last_day = license.last_day(installation_date(cx, &license)?);
-        let used = license.volume().map(|volume| (volume, used(cx.view.unrecorded(), volume)));
+        let used = license.volume().map(|volume| (volume, count_usage(cx.view.unrecorded(), volume)));
         Ok(Some(Subscription { license, used, last_day, problem }))
     }
 }
@@ -122,8 +122,8 @@ impl Request for SetSupport {
             return Err(refuse(&problem).into());
         }
         set_plain(cx, LICENSE, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
-        set_secret(cx, INSTALLED, &format!("{}:{}", signature_prefix(&license), format_date(day)))?;
-        stamp(cx);
+        set_secret(cx, INSTALL_DATE_KEY, &format!("{}:{}", signature_prefix(&license), format_date(day)))?;
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(())
     }
@@ -155,7 +155,7 @@ fn signature_prefix(license: &License) -> String {
 /// Returns the day a file was installed: today, unless the same file was installed before.
 fn installation_date(cx: &mut Context<'_>, license: &License) -> Result<UnixMillis, Stop> {
     let configuration = cx.view.configuration();
-    let known = configuration.settings.decrypted(INSTALLED, cx.facts.keyring)?;
+    let known = configuration.settings.decrypted(INSTALL_DATE_KEY, cx.facts.keyring)?;
     let day = known.as_ref().and_then(|text| {
         let (signature, day) = text.expose().rsplit_once(':')?;
         (signature == signature_prefix(license)).then(|| parse_date(day)).flatten()
@@ -207,7 +207,7 @@ mod tests {
         }
         assert_eq!(state.run(&IsSupportValid), Ok(None), "two extra tokens are tolerated");
         add_token(&mut state, "A4", None, &[]);
-        let problem = "there are 4 active tokens, the subscription is for 1".to_owned();
+        let problem = "there are 4 active tokens, but the subscription covers 1".to_owned();
         assert_eq!(state.run(&IsSupportValid), Ok(Some(problem.clone())));
         let subscription = state.run(&ShowSubscription).unwrap().unwrap();
         assert_eq!((subscription.used, subscription.problem), (Some((Volume::Tokens(1), 4)), Some(problem)));

@@ -13,7 +13,7 @@ use crate::decide::directory::user::{KnownUser, identify, queue_key};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::{GrantedRealms, require_init};
 use crate::decide::usage::limits::scope_paths;
-use crate::decide::usage::lock;
+use crate::decide::usage::lockout;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::enrollment::VERIFY_ENROLLMENT;
@@ -128,7 +128,7 @@ impl Init {
     ) -> Result<(), Stop> {
         let (serial, token_type) = (draft.serial.clone(), draft.token.token_type);
         let policy_scope = EnrollmentScope::of(cx, user, &self.user);
-        self.set_common(&mut draft.token)?;
+        self.set_common_fields(&mut draft.token)?;
         draft.token.realms = self.realms(cx, user, granted);
         let action = admin::init(token_type.name());
         granted.check_realmless(&action, &draft.token.realms)?;
@@ -184,7 +184,7 @@ impl Init {
             });
         }
         let usage = Arc::unwrap_or_clone(cx.view.usage(serial));
-        Ok(draft_of(serial, Arc::unwrap_or_clone(stored), usage))
+        Ok(build_draft(serial, Arc::unwrap_or_clone(stored), usage))
     }
 
     /// Returns true if the token stays disabled until its first valid OTP. This applies only to types that need no
@@ -211,14 +211,14 @@ impl Init {
     ) -> Result<(), Stop> {
         let random = random_pin(cx, policy_scope)?;
         if let Some(pin) = random.as_ref().or(self.pin.as_ref()) {
-            let stored_as = PinStorage { reversible: self.encrypt_pin, realms: &token.realms };
-            token.pin = stored_pin(cx, policy_scope, serial, pin, stored_as)?;
+            let storage = PinStorage { reversible: self.encrypt_pin, realms: &token.realms };
+            token.pin = stored_pin(cx, policy_scope, serial, pin, storage)?;
         }
         Ok(())
     }
 
     /// Sets the fields common to all types: description, scope and enabled state.
-    pub(crate) fn set_common(&self, token: &mut TokenV1) -> Result<(), Stop> {
+    pub(crate) fn set_common_fields(&self, token: &mut TokenV1) -> Result<(), Stop> {
         if let Some(description) = &self.description {
             token.description = truncate_description(description);
         }
@@ -229,8 +229,8 @@ impl Init {
         if let Some(scope) = given.or_else(|| self.rollout.then_some(ROLLOUT_SCOPE)) {
             let paths = scope_paths(scope).map_err(|error| Refusal::Other(error.to_string()))?;
             token.info.insert("scope".into(), InfoValue::Json(scope.into()));
-            let for_rollout = paths.iter().any(|path| matches!(path.as_str(), "userservice" | "validate"));
-            if for_rollout && self.description.is_none() {
+            let is_rollout = paths.iter().any(|path| matches!(path.as_str(), "userservice" | "validate"));
+            if is_rollout && self.description.is_none() {
                 token.description = "rollout token".into();
             }
         }
@@ -252,9 +252,9 @@ impl Init {
             return vec![user.realm.clone()];
         }
         let configuration = cx.view.configuration();
-        let named = self.user.realm().map(RealmName::normalized);
-        if let Some(named) = named.filter(|named| configuration.realms.contains_key(named)) {
-            return vec![named];
+        let requested = self.user.realm().map(RealmName::normalized);
+        if let Some(requested) = requested.filter(|requested| configuration.realms.contains_key(requested)) {
+            return vec![requested];
         }
         let existing = configuration.realms.keys().filter(|_| *granted != GrantedRealms::Everywhere);
         existing.filter(|realm| granted.has_realm(realm)).cloned().collect()
@@ -267,7 +267,7 @@ pub(crate) fn new_draft(
     settings: &Settings,
     now: UnixMillis,
 ) -> TokenDraft {
-    draft_of(serial, new_token(token_type, settings, now), UsageV1::default())
+    build_draft(serial, new_token(token_type, settings, now), UsageV1::default())
 }
 
 fn new_token(token_type: TokenType, settings: &Settings, now: UnixMillis) -> TokenV1 {
@@ -289,7 +289,7 @@ fn new_token(token_type: TokenType, settings: &Settings, now: UnixMillis) -> Tok
     }
 }
 
-fn draft_of(serial: &Serial, token: TokenV1, usage: UsageV1) -> TokenDraft {
+fn build_draft(serial: &Serial, token: TokenV1, usage: UsageV1) -> TokenDraft {
     TokenDraft {
         serial: serial.clone(),
         token,
@@ -310,7 +310,7 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<Token
         let sealed = cx.seal(Purpose::Seed, serial.as_str(), seed.expose().as_bytes())?;
         token.seed = Some(sealed);
         usage.next_counter = 0;
-        lock::clear(&mut usage);
+        lockout::clear(&mut usage);
         usage.auto_resync = None;
     }
     if let Some(pin) = device_pin {

@@ -6,7 +6,7 @@ use crate::algo::otpauth::Placeholders;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::store_pin;
-use crate::decide::policies::{PolicyTarget, named_value, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, named_value, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::Action;
@@ -62,7 +62,7 @@ impl EnrollmentScope {
 
     /// Derives the scope from a token's owner and realms. The resolver is queried only if a policy could depend on the
     /// owner.
-    pub(crate) fn of_token(cx: &mut Context<'_>, token: &TokenV1) -> Result<Self, Stop> {
+    pub(crate) fn for_token(cx: &mut Context<'_>, token: &TokenV1) -> Result<Self, Stop> {
         let configuration = cx.view.configuration();
         let realms = match token.realms.as_slice() {
             [] => configuration.settings.default_realm().into_iter().collect(),
@@ -121,9 +121,9 @@ pub(crate) fn check_owner_limits(
             all.insert(serial, token.token_type);
         }
     }
-    let of_type = |token_type: &TokenType| all.values().filter(|other| *other == token_type).count();
+    let type_count = |token_type: &TokenType| all.values().filter(|other| *other == token_type).count();
     let types: BTreeMap<TokenType, usize> =
-        incoming.values().map(|token_type| (*token_type, of_type(token_type))).collect();
+        incoming.values().map(|token_type| (*token_type, type_count(token_type))).collect();
     check_owner_counts(cx, policy_scope, all.len(), types)
 }
 
@@ -132,15 +132,15 @@ pub(crate) fn check_owner_counts(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,
     total: usize,
-    of_types: impl IntoIterator<Item = (TokenType, usize)>,
+    counts_by_type: impl IntoIterator<Item = (TokenType, usize)>,
 ) -> Result<(), Stop> {
     let login = policy_scope.user.as_ref().map_or("", |user| &user.login);
-    if exceeds(cx, policy_scope, MAXTOKEN.name, total)? {
+    if exceeds_limit(cx, policy_scope, MAXTOKEN.name, total)? {
         return Err(Refusal::TooManyTokens(format!("user {login} has reached the token limit")).into());
     }
-    for (token_type, count) in of_types {
+    for (token_type, count) in counts_by_type {
         let name = token_type.name();
-        if exceeds(cx, policy_scope, &max_token_of_type(name), count)? {
+        if exceeds_limit(cx, policy_scope, &max_token_of_type(name), count)? {
             let text = format!("user {login} has reached the limit for {name} tokens");
             return Err(Refusal::TooManyTokensOfType(text).into());
         }
@@ -149,7 +149,7 @@ pub(crate) fn check_owner_counts(
 }
 
 /// Returns true if `count` exceeds the lowest limit among the realms. A negative limit means unlimited.
-fn exceeds(
+fn exceeds_limit(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,
     action: &str,
@@ -173,7 +173,7 @@ pub(crate) fn check_realm_limits(
     let policy_scope = policy_scope.with_realms(realms);
     for realm in &policy_scope.realms {
         let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { continue };
-        let count = active_tokens(cx, realm, incoming).saturating_add(incoming.len());
+        let count = count_active_tokens(cx, realm, incoming).saturating_add(incoming.len());
         if i64::try_from(count).unwrap_or(i64::MAX) > max {
             let refusal = realm_full_error(realm, max);
             return Err(
@@ -189,7 +189,11 @@ pub(crate) fn realm_full_error(realm: &RealmName, max: i64) -> Refusal {
 }
 
 /// Counts the active tokens in a realm that are not in `excluded`.
-pub(crate) fn active_tokens(cx: &mut Context<'_>, realm: &RealmName, excluded: &BTreeSet<Serial>) -> usize {
+pub(crate) fn count_active_tokens(
+    cx: &mut Context<'_>,
+    realm: &RealmName,
+    excluded: &BTreeSet<Serial>,
+) -> usize {
     let members = cx.view.index(&IndexKey::TokensInRealm(realm.clone()));
     let exact = members.len() <= EXACT_COUNT_MAX;
     let mut count = 0;
@@ -253,8 +257,8 @@ pub(crate) fn stored_pin(
     } else {
         policy_scope.with_realms(storage.realms)
     };
-    let by_policy = effective_scope.values(cx, &OTP_PIN_ENCRYPT)?.contains(&1);
-    Ok(store_pin(cx, serial, pin.expose(), storage.reversible || by_policy)?)
+    let policy_encrypts = effective_scope.values(cx, &OTP_PIN_ENCRYPT)?.contains(&1);
+    Ok(store_pin(cx, serial, pin.expose(), storage.reversible || policy_encrypts)?)
 }
 
 #[derive(Clone, Copy, Debug, Default)]

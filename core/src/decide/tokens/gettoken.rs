@@ -9,8 +9,8 @@ use crate::token::{Attempt, TokenError, UpcomingOtps};
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::policies::{PolicyTarget, value};
-use crate::decide::rights::selection::{Selection, audit_tokens};
+use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::rights::token_selection::{Selection, audit_tokens};
 use crate::decide::rights::{require_selection, require_tokens};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
@@ -19,7 +19,7 @@ use crate::secret::{Purpose, SecretText};
 use crate::user::Serial;
 
 /// Maximum number of OTPs per request, regardless of policy.
-const VALUES_MAX: u32 = 10_000;
+const OTPS_MAX: u32 = 10_000;
 
 /// `gettoken/getotp`: returns a token's current OTP.
 #[derive(Clone, Debug, Default)]
@@ -153,7 +153,7 @@ fn future_otps(
     let configuration = cx.view.configuration();
     let usage = cx.view.usage(serial);
     let attempt = Attempt::standalone((serial, token, &usage), "", &cx.facts, &configuration.settings);
-    match token.token_type.rules().upcoming_otps(&attempt, count.min(VALUES_MAX)) {
+    match token.token_type.rules().upcoming_otps(&attempt, count.min(OTPS_MAX)) {
         Ok(values) => Ok(values),
         Err(TokenError::Seal(error)) => Err(error.into()),
         Err(cause) => Err(Refusal::Other(format!("token {serial}: {cause}")).into()),

@@ -5,7 +5,7 @@
 
 mod limits;
 mod owners;
-mod serials;
+mod yubikey_serials;
 
 use std::sync::Arc;
 
@@ -43,7 +43,7 @@ pub struct ImportBatch {
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
     /// Tokens added by earlier batches of a dry run, which are not in the state.
-    pub before: Arc<AddedTokens>,
+    pub added_earlier: Arc<AddedTokens>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -105,11 +105,11 @@ impl Request for ImportBatch {
 
 impl ImportBatch {
     fn import(&self, cx: &mut Context<'_>, target: &Target<'_>) -> Result<BatchReport, Stop> {
-        let mut limits = Limits::new(cx, &self.before);
+        let mut limits = Limits::new(cx, &self.added_earlier);
         let mut reports = Vec::with_capacity(self.rows.len());
         let mut stored = token_count(cx);
         for row in self.rows.iter() {
-            let serial = serials::serial_of(cx, row)?;
+            let serial = yubikey_serials::choose_serial(cx, row)?;
             let outcome = match self.enroll(cx, target, (row, serial), &mut limits) {
                 Ok(outcome) => outcome,
                 Err(Stop::Refuse(refusal)) => ImportOutcome::Failed(refusal.into()),
@@ -140,7 +140,9 @@ impl ImportBatch {
             None if *granted == GrantedRealms::Everywhere => Ok(None),
             None => match realms.find(|realm| granted.has_realm(realm)) {
                 Some(realm) => Ok(Some(realm.clone())),
-                None => Err(refuse("you do not have permission to import into any existing realm".to_owned())),
+                None => {
+                    Err(refuse("you do not have permission to import into any existing realm".to_owned()))
+                }
             },
             Some(realm) if !configuration.realms.contains_key(realm) => {
                 Err(refuse(format!("there is no realm '{realm}'")))
@@ -170,7 +172,7 @@ impl ImportBatch {
             return Err(denied(admin::IMPORT.name, &format!("token {serial}")));
         }
         let mut draft = init.draft(cx, token_type, &serial, &configuration.settings)?;
-        init.set_common(&mut draft.token)?;
+        init.set_common_fields(&mut draft.token)?;
         token_type.rules().enroll(cx, &init, &mut draft)?;
         check_seed(token_type, &draft)?;
         crate::size_limits::check_token(&draft.token, stored.as_deref())?;
@@ -191,7 +193,13 @@ impl ImportBatch {
         let active_in = realm.filter(|realm| self.enable && !is_counted(stored.as_deref(), realm));
         limits.add(
             cx,
-            &IncomingToken { serial: &serial, token_type, policy_scope: &policy_scope, owner, active_in },
+            &IncomingToken {
+                serial: &serial,
+                token_type,
+                policy_scope: &policy_scope,
+                owner,
+                active_realm: active_in,
+            },
         )?;
         set_pin(cx, &policy_scope, &init, owner, &mut draft)?;
         if let Some(owner) = owner {

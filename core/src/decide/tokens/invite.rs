@@ -3,7 +3,7 @@
 use super::pending;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, identify};
-use crate::decide::messages::notice::link_email;
+use crate::decide::messages::notifications::link_email;
 use crate::decide::messages::outbox::{DeliveryMode, enqueue};
 use crate::decide::rights::require_init;
 use crate::decide::stored::sessions;

@@ -1,6 +1,6 @@
 //! Removing, enabling, disabling, assigning and resetting tokens.
 
-use crate::decide::stored::quota::Quota;
+use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::{Refusal, Stop, required};
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,8 +14,10 @@ use super::verify_enrollment::activate;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify, queue_key, tokens_of};
 use crate::decide::pin::store_device_pin;
-use crate::decide::rights::selection::{ChangeCount, ChangesTokens, Selection, audit_tokens};
-use crate::decide::rights::{granted_realms, require_card, require_selection, require_tokens, require_user};
+use crate::decide::rights::token_selection::{ChangeCount, ChangesTokens, Selection, audit_tokens};
+use crate::decide::rights::{
+    granted_realms, require_card_access, require_selection, require_tokens, require_user,
+};
 use crate::policy::catalogue::{Action, admin};
 use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::SecretText;
@@ -278,7 +280,7 @@ pub(super) fn check_enable_limits(cx: &mut Context<'_>, serials: &[Serial]) -> R
     }
     for (realm, tokens) in &incoming {
         let Some(token) = tokens.first().and_then(|serial| cx.view.token(serial)) else { continue };
-        let policy_scope = EnrollmentScope::of_token(cx, &token)?;
+        let policy_scope = EnrollmentScope::for_token(cx, &token)?;
         check_realm_limits(cx, &policy_scope, tokens, std::slice::from_ref(realm))?;
     }
     Ok(())
@@ -320,7 +322,7 @@ impl Request for Reset {
         for serial in &serials {
             clear_failures(cx, serial);
             if let Some(token) = cx.view.token(serial) {
-                Quota::of_token(serial, &token).reset(cx);
+                Quota::for_token(serial, &token).reset(cx);
             }
         }
         cx.audit.success = !serials.is_empty();
@@ -371,7 +373,7 @@ impl Request for SetPin {
         if let Some(token) = cx.view.token(&serial) {
             match device_pin_right(token.token_type) {
                 Some(action) => require_tokens(cx, action, std::slice::from_ref(&serial))?,
-                None => require_card(cx, &serial, &token)?,
+                None => require_card_access(cx, &serial, &token)?,
             }
         }
         let mut token = existing_token(cx, serial.as_str())?;

@@ -9,7 +9,7 @@ use super::enrollment_policies::EnrollmentScope;
 use super::revocation::revoke_inactive;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
-use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{granted_realms, require_tokens};
 use crate::decide::stored::tokens::{change_token, clear_failures};
 use crate::decision::{Refusal, Stop};
@@ -20,7 +20,7 @@ use crate::secret::{Purpose, SecretText};
 use crate::time::{DateTime, UnixMillis};
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, UserEntry};
-use crate::validity::format_validity;
+use crate::validity_date::format_validity;
 use crate::{random_text, serial};
 
 /// Replaces a lost token with a temporary password, or with OTPs sent by email or SMS.
@@ -48,23 +48,23 @@ pub struct Replacement {
     pub copies_pin: bool,
 }
 
-struct Rules {
+struct ReplacementRules {
     length: u32,
     /// Character classes of the password.
     contents: Box<str>,
-    valid: IntOrDuration,
+    validity: IntOrDuration,
 }
 
 /// Looks up the settings for a lost token's owner and realms. Invalid numbers are ignored.
-fn rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<Rules, Stop> {
-    let policy_scope = EnrollmentScope::of_token(cx, lost)?;
+fn rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<ReplacementRules, Stop> {
+    let policy_scope = EnrollmentScope::for_token(cx, lost)?;
     let length =
         policy_scope.first_value(cx, &LOST_TOKEN_PW_LEN)?.and_then(|length| u32::try_from(length).ok());
-    Ok(Rules {
+    Ok(ReplacementRules {
         length: length.filter(|length| *length > 0).unwrap_or(LENGTH_DEFAULT),
         contents: policy_scope.first_value(cx, &LOST_TOKEN_PW_CONTENTS)?.unwrap_or_default(),
         // A negative number of days means the default.
-        valid: policy_scope.first_value(cx, &LOST_TOKEN_VALID)?.unwrap_or(IntOrDuration::Int(-1)),
+        validity: policy_scope.first_value(cx, &LOST_TOKEN_VALID)?.unwrap_or(IntOrDuration::Int(-1)),
     })
 }
 
@@ -83,7 +83,7 @@ impl Request for LostToken {
             cx.view.token(&lost_serial).ok_or_else(|| Refusal::UnknownSerial(lost_serial.to_string()))?;
         audit_tokens(cx, std::slice::from_ref(&lost_serial))?;
         let owner = owner_of(cx, &lost, &lost_serial)?;
-        let Rules { length, contents, valid } = rules(cx, &lost)?;
+        let ReplacementRules { length, contents, validity: valid } = rules(cx, &lost)?;
         let serial = serial::parse(&format!("lost{lost_serial}"))?;
         if let Some(earlier) = cx.view.token(&serial) {
             // An earlier replacement token may have been reassigned since.
@@ -185,7 +185,7 @@ fn replace(
 ) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let mut draft = init.draft(cx, token_type, serial, &configuration.settings)?;
-    init.set_common(&mut draft.token)?;
+    init.set_common_fields(&mut draft.token)?;
     token_type.rules().enroll(cx, init, &mut draft)?;
     draft.token.owner.clone_from(&lost.owner);
     draft.token.realms.clone_from(&lost.realms);

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::verify_enrollment;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
-use crate::decide::messages::notice::{TokenEvent, notify_owner};
+use crate::decide::messages::notifications::{TokenEvent, notify_owner};
 use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
@@ -70,7 +70,7 @@ pub(crate) fn discard(
             continue;
         }
         remove_token(cx, &serial);
-        for (key, session) in sessions::of_owner(cx, &user.owner) {
+        for (key, session) in sessions::list_by_owner(cx, &user.owner) {
             if session.stage == crate::record::SessionStage::Invited
                 && session.setting_up.as_ref() == Some(&serial)
             {

@@ -8,9 +8,9 @@ use crate::context::{Context, Request};
 use crate::decide::challenge;
 use crate::decide::directory::user::queue_key;
 use crate::decide::rights::require_selection;
-use crate::decide::rights::selection::Selection;
-use crate::decide::usage::lock;
-use crate::decide::usage::lock::Lock;
+use crate::decide::rights::token_selection::Selection;
+use crate::decide::usage::lockout;
+use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::record::TokenV1;
@@ -74,7 +74,7 @@ impl Resync {
             let data = |challenge: &str| serde_json::json!({ "challenge": challenge }).to_string();
             return Some((data(first), data(second)));
         }
-        let mut newest = challenge::of_token(cx, serial, token, None).into_iter();
+        let mut newest = challenge::unexpired_for_token(cx, serial, token, None).into_iter();
         let (second, first) = (newest.next()?, newest.next()?);
         Some((first.record.data.to_string(), second.record.data.to_string()))
     }
@@ -86,7 +86,7 @@ impl Resync {
         serial: &Serial,
     ) -> Result<bool, TokenError> {
         let Some(token) = cx.view.token(serial) else { return Ok(false) };
-        let mut usage = lock::current(&token, cx.view.usage(serial), cx.facts.now);
+        let mut usage = lockout::effective_usage(&token, cx.view.usage(serial), cx.facts.now);
         let rules = token.token_type.rules();
         let challenges = if rules.profile().resync_needs_challenges {
             self.challenge_data(cx, serial, &token)
@@ -106,7 +106,7 @@ impl Resync {
         let resets = configuration.settings.resets_fail_count();
         let updated = Arc::make_mut(&mut usage);
         if rules.profile().resync_resets_failures && resets && token.active && is_unlocked {
-            lock::clear(updated);
+            lockout::clear(updated);
         }
         rules.advance(updated, proof);
         cx.view.put_usage(serial, Arc::unwrap_or_clone(usage));

@@ -3,17 +3,17 @@
 //! `revoke_changed_tokens` inspects the writes of every decision. Requests call this module directly only if they
 //! revoke access without changing a token.
 
-mod change;
-mod identities;
 mod sessions;
+mod triggers;
 pub mod user;
+mod user_aliases;
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use self::change::{RevocationKind, revocation_kind};
-use self::sessions::Links;
+use self::sessions::LinkScope;
+use self::triggers::{RevocationKind, revocation_kind};
 use super::pending::is_pending;
 use super::verify_enrollment;
 use crate::context::Context;
@@ -45,8 +45,8 @@ pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
         if is_pending(&before) && after.as_ref().is_none_or(|after| after.owner != before.owner) {
             sessions::withdraw_links(cx, &serial, &before);
         }
-        let Some(loss) = revocation_kind(cx, &serial, &before, after.as_deref()) else { continue };
-        if loss == RevocationKind::Device {
+        let Some(kind) = revocation_kind(cx, &serial, &before, after.as_deref()) else { continue };
+        if kind == RevocationKind::Device {
             revoked.devices.insert(serial.clone());
         }
         if before.active {
@@ -120,13 +120,13 @@ impl RevokedTokens {
     }
 
     fn apply(mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        for (serial, token) in forwarding_to(cx, &self.devices) {
+        for (serial, token) in forwarding_tokens(cx, &self.devices) {
             self.add(serial, &token);
         }
         forget_cached_logins(cx, &self.serials);
         if !self.owners.is_empty() {
-            let users = identities::with_aliases(cx, self.owners)?;
-            sessions::end(cx, &users, Links::UserCreated);
+            let users = user_aliases::add_aliases(cx, self.owners)?;
+            sessions::end(cx, &users, LinkScope::UserCreated);
         }
         Ok(())
     }
@@ -142,7 +142,7 @@ fn stored_token(cx: &Context<'_>, key: Key) -> Option<(Serial, Arc<TokenV1>)> {
 
 /// Returns the active tokens that forward to any of `targets`. The read is not recorded, because a token created
 /// concurrently has no sessions yet.
-fn forwarding_to(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
+fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
     if targets.is_empty() {
         return Vec::new();
     }

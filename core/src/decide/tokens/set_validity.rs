@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_tokens;
-use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{InfoValue, TokenV1};
 use crate::time::{DateTime, UnixMillis};
 use crate::user::Serial;
-use crate::validity::format_validity;
+use crate::validity_date::format_validity;
 
 /// The parameter value that removes a limit.
 const UNLIMITED: &str = "unlimited";

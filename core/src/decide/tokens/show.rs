@@ -4,11 +4,11 @@
 //! current page, unless the filter needs them. A large page is kept as serials, and its rows are built while streaming.
 
 mod filter;
-mod group;
-mod order;
 mod owner_names;
-mod page;
+mod pagination;
 mod row;
+mod sorting;
+mod status;
 mod streaming;
 
 use std::cell::LazyCell;
@@ -22,21 +22,21 @@ use crate::decide::directory::user::UserParams;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question, SerialPage};
-use crate::pattern::matches_pattern;
 use crate::record::{Key, OwnerHead, RawStr, TokenHead, UsageV1};
-use crate::resolver_name::name_in;
+use crate::resolver_name::name_from_spec;
 use crate::state::ReadUsage;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
+use crate::wildcard::matches_pattern;
 
-pub use group::{GroupCounts, TokenGroup};
 pub use row::{InfoView, RowUser, TokenRow};
+pub use status::{GroupCounts, TokenGroup};
 pub use streaming::{LargePage, NextRows, ROWS_MAX, Rows, StreamTokens};
 
 pub(crate) use filter::NO_USER_INFO;
 use filter::{OwnerFilter, RealmFilter, TextFilter};
-use order::SortBy;
 use owner_names::OwnerNames;
+use sorting::SortBy;
 
 /// Lists tokens. The fields are raw request parameters, and empty strings are treated as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -64,7 +64,7 @@ pub struct ShowTokens {
     /// Rejects a realm that the administrator cannot access, instead of ignoring it.
     pub strict: bool,
     /// Returns an empty page instead of an error if `page` is past the end.
-    pub any_page: bool,
+    pub allow_past_end: bool,
     /// If set, counts tokens by state and keeps only these states. An empty list keeps all.
     pub groups: Option<Vec<TokenGroup>>,
     /// Owners whose names match the text filter. Their tokens match as well.
@@ -141,23 +141,23 @@ impl ShowTokens {
             return Err(Refusal::NotAllowed("you have no permissions in scope admin".to_owned()).into());
         }
         let configuration = cx.view.configuration();
-        let realms = self.visible(RealmFilter::parse(realm), &configuration, &granted)?;
+        let realms = self.restrict_realms(RealmFilter::parse(realm), &configuration, &granted)?;
         let owners = OwnerFilter::parse(cx, &self.user)?;
         let page = match cached_page(cx) {
             Some(page) => page,
             None => {
                 let text = TextFilter::parse(text, &configuration);
-                let named: BTreeSet<OwnerHead<'_>> =
+                let owner_hits: BTreeSet<OwnerHead<'_>> =
                     self.matching_owners.iter().map(OwnerHead::from).collect();
                 let passes = |serial: &str, token: &TokenHead<'_>| {
                     realms.passes(token)
                         && owners.may_pass(token)
                         && self.matches_owner(token)
                         && (text.passes(serial, token)
-                            || token.owner.is_some_and(|owner| named.contains(&owner)))
+                            || token.owner.is_some_and(|owner| owner_hits.contains(&owner)))
                         && granted.has_token_head(token)
                 };
-                let needs_permit = use_permits && self.may_be_long(cx) && !cx.has_permit(LongList::Tokens);
+                let needs_permit = use_permits && self.may_be_large(cx) && !cx.has_permit(LongList::Tokens);
                 let limit = if needs_permit { ROWS_MAX } else { usize::MAX };
                 let mut groups = GroupCounts::default();
                 let mut found = self.candidates(cx, &owners, (sort_by, limit), &passes, &mut groups);
@@ -168,7 +168,7 @@ impl ShowTokens {
                 let page = self.page(cx, found.len())?;
                 let range = page.range(found.len());
                 let order = (sort_by, self.descending);
-                order::sort_page(&configuration, &mut found, order, range.clone());
+                sorting::sort_page(&configuration, &mut found, order, range.clone());
                 Arc::new(page.with_tokens(found.get(range).unwrap_or_default(), groups))
             }
         };
@@ -199,19 +199,19 @@ pub(crate) fn row_without_owner(cx: &mut Context<'_>, serial: &Serial) -> Option
 impl ShowTokens {
     /// Checks the realm filter against the administrator's permissions. If it matches no accessible realm, the filter
     /// is dropped, or rejected in strict mode.
-    fn visible(
+    fn restrict_realms(
         &self,
         realms: RealmFilter,
         configuration: &Configuration,
         granted: &GrantedRealms,
     ) -> Result<RealmFilter, Refusal> {
-        let mut named = configuration.realms.keys().filter(|realm| realms.matches_realm(realm)).peekable();
+        let mut matching = configuration.realms.keys().filter(|realm| realms.matches_realm(realm)).peekable();
         // In strict mode, treat unknown realms as forbidden, so that the reply does not reveal which realms exist.
-        let matches_no_realm = named.peek().is_none() && !(self.strict && realms.has_realm_parts());
+        let matches_no_realm = matching.peek().is_none() && !(self.strict && realms.has_realm_parts());
         if *granted == GrantedRealms::Everywhere || realms.is_unfiltered() || matches_no_realm {
             return Ok(realms);
         }
-        match named.any(|realm| granted.has_realm(realm)) {
+        match matching.any(|realm| granted.has_realm(realm)) {
             true => Ok(realms),
             false if self.strict => Err(Refusal::NotAllowed("you have no access to this realm".to_owned())),
             false => Ok(RealmFilter::unfiltered()),
@@ -225,7 +225,7 @@ impl ShowTokens {
             requested.as_deref().is_none_or(|requested| owner.is_some_and(|owner| of(owner) == requested))
         };
         is_match(&self.owner_id, |owner| owner.user_id.as_str())
-            && is_match(&self.resolver_name, |owner| name_in(owner.resolver.as_str()))
+            && is_match(&self.resolver_name, |owner| name_from_spec(owner.resolver.as_str()))
     }
 
     /// Counts the token's state and returns true if it passes the state filter.

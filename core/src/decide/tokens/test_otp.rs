@@ -2,7 +2,7 @@
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_tokens;
-use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::token_selection::audit_tokens;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{TokenV1, UsageV1};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, queue_key};
-use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{denied, granted_realms, require_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
@@ -47,10 +47,10 @@ impl Request for SetTokenRealms {
         let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
         cx.audit.realm = names.join(",").into();
         if token.active {
-            let entered: Vec<RealmName> =
+            let added_realms: Vec<RealmName> =
                 realms.iter().filter(|realm| !token.realms.contains(realm)).cloned().collect();
-            let scope = EnrollmentScope::of_token(cx, &token)?;
-            check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &entered)?;
+            let scope = EnrollmentScope::for_token(cx, &token)?;
+            check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &added_realms)?;
         }
         change_token(cx, &serial, |token| token.realms = realms);
         cx.audit.success = true;

@@ -2,7 +2,7 @@
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_selection;
-use crate::decide::rights::selection::{Selection, audit_tokens};
+use crate::decide::rights::token_selection::{Selection, audit_tokens};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::lifecycle::check_enable_limits;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{denied, granted_realms};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
@@ -98,7 +98,7 @@ mod tests {
     use crate::decide::directory::user::UserParams;
     use crate::decide::fixtures::add_policy;
     use crate::decide::login::validate::Check;
-    use crate::decide::rights::selection::Selection;
+    use crate::decide::rights::token_selection::Selection;
     use crate::decide::tokens::lifecycle::SetActive;
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};

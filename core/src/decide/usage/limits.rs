@@ -1,12 +1,12 @@
 //! Checks whether a token is usable, and enforces its usage limits.
 
-use super::lock::Lock;
+use super::lockout::Lock;
 use crate::audit::reason::FailureReason;
 use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::token_info::{self, InvalidTokenInfo};
 use crate::user::RealmName;
-use crate::validity::parse_validity;
+use crate::validity_date::parse_validity;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnusableReason {
@@ -87,10 +87,10 @@ pub fn find_unusable_reason(
     if date(&token.info, "validity_period_start")?.is_some_and(|start| context.now < start) {
         return Ok(Some(UnusableReason::NotYetValid));
     }
-    exceeded(token, usage, context.now)
+    find_exceeded_limit(token, usage, context.now)
 }
 
-fn exceeded(
+fn find_exceeded_limit(
     token: &TokenV1,
     usage: &UsageV1,
     now: UnixMillis,
@@ -129,7 +129,7 @@ impl UsageLimits {
     /// Counts a successful login if there is a limit.
     pub fn count_success(self, usage: &mut UsageV1) {
         if self.successes.is_some() {
-            count(&mut usage.count_auth_success);
+            increment(&mut usage.count_auth_success);
         }
         self.count_attempt(usage);
     }
@@ -137,12 +137,12 @@ impl UsageLimits {
     /// Counts a login if there is a limit.
     pub fn count_attempt(self, usage: &mut UsageV1) {
         if self.attempts.is_some() {
-            count(&mut usage.count_auth);
+            increment(&mut usage.count_auth);
         }
     }
 }
 
-pub fn count(counter: &mut Option<u32>) {
+pub fn increment(counter: &mut Option<u32>) {
     *counter = Some(counter.unwrap_or(0).saturating_add(1));
 }
 

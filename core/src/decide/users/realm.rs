@@ -3,11 +3,11 @@
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse_spec, spec};
 use std::sync::Arc;
 
-use super::resolver::load;
+use super::resolver::check_loadable;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::rights::granted_realms;
-use crate::decide::stored::settings::{remove_setting, set_plain, stamp};
+use crate::decide::stored::settings::{mark_modified, remove_setting, set_plain};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
@@ -117,14 +117,14 @@ impl Request for SetRealm {
         check_lockout(cx, &name, &resolvers)?;
         for spec in resolvers.iter().filter(|spec| !is_local_admins(spec)) {
             if let Some(source) = configuration.sources.get(spec) {
-                load(cx, source.clone())?;
+                check_loadable(cx, source.clone())?;
             }
         }
         cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
         if configuration.settings.default_realm().is_none() && name.as_str() != ADMIN_REALM {
             set_plain(cx, DEFAULT_REALM, name.as_str());
         }
-        stamp(cx);
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(())
     }
@@ -199,7 +199,7 @@ impl Request for DelRealm {
             remove_setting(cx, DEFAULT_REALM);
         }
         cx.view.delete(Key::Realm(name));
-        stamp(cx);
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(true)
     }
@@ -215,14 +215,14 @@ impl Request for SetDefaultRealm {
         cx.audit.realm = name.as_str().into();
         if name.as_str().is_empty() {
             remove_setting(cx, DEFAULT_REALM);
-            stamp(cx);
+            mark_modified(cx);
             return Ok(false);
         }
         if !cx.view.configuration().realms.contains_key(&name) {
             return Ok(false);
         }
         set_plain(cx, DEFAULT_REALM, name.as_str());
-        stamp(cx);
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(true)
     }

@@ -1,30 +1,30 @@
 //! Resolver definitions.
 
-mod change;
+mod config_keys;
 mod connection_test;
-mod draft;
-mod field;
-mod import;
-mod migrate;
+mod draft_test;
+mod import_users;
+mod migrate_tokens;
 mod parameters;
+mod save;
 
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec, type_name};
 use std::collections::BTreeMap;
 
 use crate::context::{Context, Request};
-use crate::decide::stored::settings::stamp;
+use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, ResolverV1};
 use crate::user::{ResolverName, ResolverSpec};
 
-pub use self::change::SetResolver;
-pub(crate) use self::change::load;
+pub(crate) use self::config_keys::ResolverField;
 pub use self::connection_test::{TestResolver, TestResolverReply};
-pub use self::draft::{TestResolverDraft, UserSample};
-pub(crate) use self::field::ResolverField;
-pub use self::import::{ImportUsers, stored_users};
-pub use self::migrate::{MigrateResolver, MigrationSummary};
+pub use self::draft_test::{TestResolverDraft, UserSample};
+pub use self::import_users::{ImportUsers, stored_users};
+pub use self::migrate_tokens::{MigrateResolver, MigrationSummary};
+pub use self::save::SetResolver;
+pub(crate) use self::save::check_loadable;
 
 fn is_valid_name(text: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
@@ -143,18 +143,18 @@ impl Request for DelResolver {
         let configuration = cx.view.configuration();
         let Some(resolver) = configuration.resolvers.get(&name) else { return Ok(false) };
         let spec = spec(resolver.kind, name.as_str());
-        let uses: Vec<&str> = configuration
+        let realm_names: Vec<&str> = configuration
             .realms
             .iter()
             .filter(|(_, realm)| realm.resolvers.contains(&spec))
             .map(|(realm, _)| realm.as_str())
             .collect();
-        if !uses.is_empty() {
-            let text = format!("the resolver {name} is still used by the realms {}", uses.join(", "));
+        if !realm_names.is_empty() {
+            let text = format!("the resolver {name} is still used by the realms {}", realm_names.join(", "));
             return Err(Refusal::Other(text).into());
         }
         cx.view.delete(Key::Resolver(name));
-        stamp(cx);
+        mark_modified(cx);
         cx.audit.success = true;
         Ok(true)
     }

@@ -33,8 +33,8 @@ pub struct ListResolvers;
 /// Returns a resolver's spec after checking that the caller may list its users.
 fn authorized_spec(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec, Stop> {
     cx.audit.info = resolver.into();
-    let named = UserParams { res_conf: Some(resolver.to_owned()), ..UserParams::default() };
-    require_user(cx, &admin::USERLIST, &named, &UserResolution::NoUser)?;
+    let params = UserParams { res_conf: Some(resolver.to_owned()), ..UserParams::default() };
+    require_user(cx, &admin::USERLIST, &params, &UserResolution::NoUser)?;
     let configuration = cx.view.configuration();
     match configuration.resolvers.get(&ResolverName::from(resolver)) {
         Some(record) => Ok(spec(record.kind, resolver)),

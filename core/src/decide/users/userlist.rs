@@ -8,10 +8,10 @@ use crate::decide::directory::user::{UserParams, UserResolution, search_users};
 use crate::decide::rights::require_user;
 use crate::decision::Stop;
 use crate::facts::SearchTerm;
-use crate::pattern::matches_pattern;
 use crate::policy::catalogue::admin;
 use crate::resolver_name::{name_of, spec};
 use crate::user::{RealmName, ResolverSpec, UserEntry};
+use crate::wildcard::matches_pattern;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserList {

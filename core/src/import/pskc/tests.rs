@@ -60,7 +60,7 @@ fn encrypted(key: &str, mac_key: &str, secret: &str, mac: &str) -> String {
     )
 }
 
-fn by_key() -> String {
+fn key_protected() -> String {
     encrypted(
         "<ds:KeyName>Pre-shared-key</ds:KeyName>",
         "ESIzRFVmd4iZABEiM0RVZgKn6WjLaTC1sbeBMSvIhRejN9vJa2BOlSaMrR7I5wSX",
@@ -69,7 +69,7 @@ fn by_key() -> String {
     )
 }
 
-fn by_password() -> String {
+fn password_protected() -> String {
     let method = "http://www.rsasecurity.com/rsalabs/pkcs/schemas/pkcs-5v2-0#pbkdf2";
     let key = format!(
         "<xenc11:DerivedKey xmlns:xenc11=\"http://www.w3.org/2009/xmlenc11#\">\
@@ -112,29 +112,36 @@ fn plain_secrets_are_read() {
 #[test]
 fn secrets_encrypted_with_a_key_are_read() {
     let expected = [format!("11 totp 987654321 {SEED} len=8 hash=sha256 step=60 desc=imported")];
-    assert_eq!(summarize(&parse(&by_key(), &key(), false).unwrap()), expected);
+    assert_eq!(summarize(&parse(&key_protected(), &key(), false).unwrap()), expected);
     let wrong = Protection::Key(SecretText::from("12345678901234567890123456789013"));
-    assert!(first_error(&by_key(), &wrong).contains("The MAC value for 987654321 does not fit"));
-    assert!(first_error(&by_key(), &Protection::Plain).contains("is encrypted"));
-    assert!(first_error(&by_key(), &Protection::Key(SecretText::from("xyz"))).contains("not hexadecimal"));
-    assert!(first_error(&by_key(), &Protection::Key(SecretText::from("1234"))).contains("16, 24 or 32"));
-    assert!(first_error(&by_key(), &Protection::Password(SecretText::from("qwerty"))).contains("with a key"));
+    assert!(first_error(&key_protected(), &wrong).contains("The MAC value for 987654321 does not fit"));
+    assert!(first_error(&key_protected(), &Protection::Plain).contains("is encrypted"));
+    assert!(
+        first_error(&key_protected(), &Protection::Key(SecretText::from("xyz"))).contains("not hexadecimal")
+    );
+    assert!(
+        first_error(&key_protected(), &Protection::Key(SecretText::from("1234"))).contains("16, 24 or 32")
+    );
+    assert!(
+        first_error(&key_protected(), &Protection::Password(SecretText::from("qwerty")))
+            .contains("with a key")
+    );
 }
 
 #[test]
 fn secrets_encrypted_with_a_password_are_read() {
     let qwerty = Protection::Password(SecretText::from("qwerty"));
-    assert!(summarize(&parse(&by_password(), &qwerty, false).unwrap())[0].contains(SEED));
+    assert!(summarize(&parse(&password_protected(), &qwerty, false).unwrap())[0].contains(SEED));
     let wrong = Protection::Password(SecretText::from("qwertz"));
-    assert!(first_error(&by_password(), &wrong).contains("does not fit"));
+    assert!(first_error(&password_protected(), &wrong).contains("does not fit"));
     for bad in ["short", &"x".repeat(65), "passwörd"] {
         let bad = Protection::Password(SecretText::from(bad));
-        assert!(first_error(&by_password(), &bad).contains("6 to 64 ASCII"));
+        assert!(first_error(&password_protected(), &bad).contains("6 to 64 ASCII"));
     }
-    assert!(first_error(&by_password(), &key()).contains("with a password"));
-    let slow = by_password().replace(">1000<", ">1000000000<");
+    assert!(first_error(&password_protected(), &key()).contains("with a password"));
+    let slow = password_protected().replace(">1000<", ">1000000000<");
     assert!(first_error(&slow, &qwerty).contains("out of bounds"));
-    let other = by_password().replace("#pbkdf2", "#scrypt");
+    let other = password_protected().replace("#pbkdf2", "#scrypt");
     assert!(first_error(&other, &qwerty).contains("not pbkdf2"));
 }
 
@@ -142,7 +149,7 @@ fn secrets_encrypted_with_a_password_are_read() {
 #[test]
 fn longer_keys_and_other_hashes_are_read() {
     let prf = "<PRF Algorithm=\"http://www.w3.org/2001/04/xmldsig-more#hmac-sha256\"/>";
-    let text = by_password()
+    let text = password_protected()
         .replace("<PRF/>", prf)
         .replace("<KeyLength>16<", "<KeyLength>32<")
         .replace("aes128-cbc", "aes256-cbc")
@@ -199,7 +206,7 @@ fn derived_and_mac_keys_match_vectors() {
 }
 
 #[test]
-fn card_with_a_suite_is_read() {
+fn parses_ocra_suite() {
     let text = encrypted(
         "<ds:KeyName>k</ds:KeyName>",
         "OdudVkgsZywiwE1HqPGOJtHmBl+6HzJkylgDrZU9gcflyCddzO+cxEwzYIlOiwrE",
@@ -216,7 +223,7 @@ fn card_with_a_suite_is_read() {
 
 #[test]
 fn errors_name_the_unsupported_feature() {
-    let changed = |from: &str, to: &str| by_key().replace(from, to);
+    let changed = |from: &str, to: &str| key_protected().replace(from, to);
     for (text, expected) in [
         (changed("#hmac-sha1", "#hmac-sha256"), "not hmac-sha1"),
         (changed("xmlenc#aes128-cbc", "xmlenc#tripledes-cbc"), "not encrypted with AES"),
@@ -244,10 +251,10 @@ fn errors_name_the_unsupported_feature() {
 
 #[test]
 fn serials_are_checked_on_request() {
-    let named = |serial: &str| PLAIN.replace("987654321", serial);
+    let with_serial = |serial: &str| PLAIN.replace("987654321", serial);
     for (serial, rows) in [("FT1a0123abCD", 1), ("FT1a0123abC", 0), ("F-1a0123abCD", 0), ("FT1a0123abCX", 0)]
     {
-        let parsed = parse(&named(serial), &Protection::Plain, true).unwrap();
+        let parsed = parse(&with_serial(serial), &Protection::Plain, true).unwrap();
         assert_eq!((parsed.rows.len(), parsed.skipped.len()), (rows, 1 - rows), "{serial}");
     }
 }

@@ -1,7 +1,7 @@
 //! Scope `authorization`: whether an authenticated user is granted access, and which details the client receives.
 
 use super::actions;
-use crate::policy::radius::RadiusReply;
+use crate::policy::radius_reply::RadiusReply;
 use crate::policy::scope::Scope::Authorization;
 
 type Text = Box<str>;

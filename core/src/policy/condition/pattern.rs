@@ -48,7 +48,7 @@ struct Affixes {
 }
 
 impl Affixes {
-    fn of(expression: &Hir) -> Self {
+    fn from_hir(expression: &Hir) -> Self {
         let literals = |kind: ExtractKind| -> Vec<Box<[u8]>> {
             let found = Extractor::new().kind(kind).extract(expression);
             let found = found.literals().unwrap_or_default().iter().map(|literal| literal.as_bytes().into());
@@ -74,7 +74,7 @@ impl Pattern {
             let inner = expand_stars(text);
             let expression = compile(&format!(r"\A(?:{inner})\z"), ignore_case, text)?;
             let syntax = ParserBuilder::new().case_insensitive(ignore_case).build().parse(&inner);
-            let ends = Affixes::of(&syntax.map_err(|error| invalid(text, &error))?);
+            let ends = Affixes::from_hir(&syntax.map_err(|error| invalid(text, &error))?);
             Matcher::Expression { expression, ends }
         } else if text.contains('*') {
             Matcher::Glob(literal.split('*').map(Box::from).collect())

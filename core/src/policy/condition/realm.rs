@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_are_kept_with_their_signs() {
+    fn raw_entries_keep_negation_prefix() {
         let condition = RealmCondition::parse("R1, -r2,, *");
         assert_eq!(condition.raw_entries().collect::<Vec<_>>(), ["r1", "-r2", "*"]);
     }

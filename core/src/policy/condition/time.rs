@@ -6,7 +6,7 @@
 mod normalize;
 
 use super::entries;
-use crate::zone::WallTime;
+use crate::time_zone::WallTime;
 
 pub use normalize::{never_matches_warning, normalize};
 

@@ -128,8 +128,8 @@ impl LoginPart {
         if text == "*" {
             return Ok(Self::Any);
         }
-        let written = Pattern::parse(text, false)?;
-        Ok(Self::Like { written, folded: Pattern::parse(text, true).ok().map(Box::new) })
+        let case_sensitive = Pattern::parse(text, false)?;
+        Ok(Self::Like { written: case_sensitive, folded: Pattern::parse(text, true).ok().map(Box::new) })
     }
 
     fn matches(&self, identity: &Identity<'_>) -> bool {

@@ -13,7 +13,7 @@ use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policies::{PolicyTarget, merged_list, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, merged_list, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FIDO2_USER_VERIFICATION;
 use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
@@ -25,7 +25,7 @@ use crate::token::{AnsweredChallenge, Attempt, InfoUpdate, NewChallenge, Proof, 
 use crate::{base64url, token_info};
 
 /// The user verification requirement when a passkey is the only factor.
-pub(crate) const FIRST_FACTOR: &str = "required";
+pub(crate) const PASSWORDLESS_VERIFICATION: &str = "required";
 
 /// The stored challenge and its requirements, so that later policy changes do not affect verification.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -73,7 +73,7 @@ impl Fido2Challenge {
     }
 
     pub(super) fn needs_verification(&self) -> bool {
-        self.user_verification == FIRST_FACTOR
+        self.user_verification == PASSWORDLESS_VERIFICATION
     }
 
     /// Serializes the challenge data. As in LinOTP, one JSON document is nested in another as a string.
@@ -203,18 +203,18 @@ fn compare_counters(
     let (known, counter) = (counter(attempt.usage), u64::from(report.counter));
     if known > 0 && counter <= known {
         let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
-        let is_copied = counter > 0 && *format_timestamp(answered.issued_at) > *last;
-        let consequence = if is_copied { ": the passkey was cloned, so the token is disabled" } else { "" };
+        let was_cloned = counter > 0 && *format_timestamp(answered.issued_at) > *last;
+        let consequence = if was_cloned { ": the passkey was cloned, so the token is disabled" } else { "" };
         let reason = format!("the passkey's counter went from {known} to {counter}{consequence}");
-        return Verification::Rejected { reason, is_cloned: is_copied };
+        return Verification::Rejected { reason, is_cloned: was_cloned };
     }
     let flag = |is_set: bool| InfoValue::Json(is_set.to_string().into());
-    let learned = [
+    let updates = [
         (COUNTER, InfoValue::Integer(report.counter.into())),
         (LAST_AT, InfoValue::Text(format_timestamp(attempt.now).into())),
         (LAST_VERIFIED, flag(report.is_verified)),
         ("backed_up", flag(report.is_backed_up)),
     ];
-    let learned = learned.map(|(key, value)| InfoUpdate { key, value }).into();
-    Verification::Accepted(Proof { info_updates: learned, ..Proof::at(counter) })
+    let updates = updates.map(|(key, value)| InfoUpdate { key, value }).into();
+    Verification::Accepted(Proof { info_updates: updates, ..Proof::at(counter) })
 }

@@ -6,7 +6,7 @@
 use super::credential::StoredCredential;
 use crate::algo::webauthn::origin;
 use crate::context::Context;
-use crate::decide::policies::{PolicyTarget, merged_list};
+use crate::decide::policy_lookup::{PolicyTarget, merged_list};
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 
@@ -24,15 +24,15 @@ impl Origins {
         rp_id: &str,
     ) -> Result<Self, Stop> {
         let configured = merged_list(cx, &FIDO2_ORIGINS, subject)?.into_iter();
-        let mut named: Vec<String> =
+        let mut allowed: Vec<String> =
             configured.map(|url| origin::from_url(&url).unwrap_or_else(|| url.into())).collect();
         let configuration = cx.view.configuration();
         let is_restricted = configuration.settings.restricts_passkey_origins();
         if is_restricted {
-            named.extend(configuration.settings.selfservice_base_url().and_then(origin::from_url));
+            allowed.extend(configuration.settings.selfservice_base_url().and_then(origin::from_url));
         }
-        let allows_subdomains = !is_restricted || !named.iter().any(|site| origin::is_within(site, rp_id));
-        Ok(Self { listed: named, allows_subdomains })
+        let allows_subdomains = !is_restricted || !allowed.iter().any(|site| origin::is_within(site, rp_id));
+        Ok(Self { listed: allowed, allows_subdomains })
     }
 
     /// If no origin within the domain is configured, a passkey works at the origin where it was registered.

@@ -17,7 +17,7 @@ use super::response::Attestation;
 use crate::algo::webauthn::{Algorithm, Requirements, origin};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::policies::{PolicyTarget, merged_list, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, merged_list, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
@@ -74,7 +74,7 @@ struct RegistrationPolicy {
 }
 
 impl RegistrationPolicy {
-    fn of(cx: &mut Context<'_>, owner: &KnownUser, issuer: &str) -> Result<Self, Stop> {
+    fn load(cx: &mut Context<'_>, owner: &KnownUser, issuer: &str) -> Result<Self, Stop> {
         let subject = PolicyTarget::user(owner);
         let rp_id =
             value(cx, &FIDO2_RP_ID, subject)?.map(|configured| domain_of(&configured)).unwrap_or_default();
@@ -113,7 +113,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
         return Err(Refusal::Other(text).into());
     }
     let owner = owner_of(cx, draft)?;
-    let policy = RegistrationPolicy::of(cx, &owner, &draft.issuer)?;
+    let policy = RegistrationPolicy::load(cx, &owner, &draft.issuer)?;
     let (handle, known) = credentials_of(cx, &owner, &policy.rp_id);
     let handle = handle.unwrap_or_else(|| base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()));
     let question = Fido2Challenge {
@@ -213,16 +213,16 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
         challenge: &challenge,
         requires_user_verification: pending.needs_verification(),
     };
-    let registered = expected.verify_registration(&answer.client_data, &answer.object);
-    let registered = registered.map_err(|cause| refuse(cause.to_string()))?;
-    if registered.id != answer.id {
+    let new_credential = expected.verify_registration(&answer.client_data, &answer.object);
+    let new_credential = new_credential.map_err(|cause| refuse(cause.to_string()))?;
+    if new_credential.id != answer.id {
         return Err(refuse("the credential ID does not match the attestation".to_owned()));
     }
-    let model = format_aaguid(&registered.model);
+    let model = format_aaguid(&new_credential.model);
     if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
         return Err(Refusal::Other(format!("authenticators of model {model} may not be enrolled")).into());
     }
-    let id = base64url::encode(registered.id);
+    let id = base64url::encode(new_credential.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {
         return Err(Refusal::Other("this passkey is already registered to another token".to_owned()).into());
     }
@@ -230,18 +230,18 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     let is_required = token_info::text(info, "resident_key_requirement") == Some("required");
     let stored = StoredCredential {
         credential_id: id.clone(),
-        public_key: base64url::encode(registered.public_key),
-        sign_count: registered.status.counter,
-        origin: Some(registered.origin).filter(|site| origin::is_within(site, &rp_id)),
+        public_key: base64url::encode(new_credential.public_key),
+        sign_count: new_credential.status.counter,
+        origin: Some(new_credential.origin).filter(|site| origin::is_within(site, &rp_id)),
         rp_id,
         aaguid: model,
-        attestation_format: registered.format.to_owned(),
-        public_key_algorithm: registered.algorithm.number(),
-        auth_data_flags: registered.flags,
-        backup_eligible: registered.status.may_be_backed_up,
-        backed_up: registered.status.is_backed_up,
-        user_verified_at_reg: registered.status.is_verified,
-        attestation_cert_b64: registered.certificate.map(|bytes| data_encoding::BASE64.encode(bytes)),
+        attestation_format: new_credential.format.to_owned(),
+        public_key_algorithm: new_credential.algorithm.number(),
+        auth_data_flags: new_credential.flags,
+        backup_eligible: new_credential.status.may_be_backed_up,
+        backed_up: new_credential.status.is_backed_up,
+        user_verified_at_reg: new_credential.status.is_verified,
+        attestation_cert_b64: new_credential.certificate.map(|bytes| data_encoding::BASE64.encode(bytes)),
         registered_at: format_timestamp(cx.facts.now),
         transports: answer.transports,
         resident_key: answer.is_resident.unwrap_or(is_required),
@@ -251,8 +251,8 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     set_text(info, PHASE, "authentication");
     set_text(info, CREDENTIAL, &text);
     set_text(info, CREDENTIAL_ID, &id);
-    info.insert(COUNTER.into(), InfoValue::Integer(registered.status.counter.into()));
-    draft.usage.next_counter = u64::from(registered.status.counter).saturating_add(1);
+    info.insert(COUNTER.into(), InfoValue::Integer(new_credential.status.counter.into()));
+    draft.usage.next_counter = u64::from(new_credential.status.counter).saturating_add(1);
     draft.token.active = true;
     Ok(())
 }

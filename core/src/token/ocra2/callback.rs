@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::context::Context;
-use crate::decide::policies::value_for_token;
+use crate::decide::policy_lookup::value_for_token;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::record::TokenV1;

@@ -4,7 +4,7 @@
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use zeroize::Zeroizing;
 
-use super::{SEED_BYTES, callback, challenge_data, form_url, question, signature};
+use super::{SEED_BYTES, callback, challenge_builder, challenge_data, form_url, signature};
 use crate::algo::ocra::Suite;
 use crate::algo::pbkdf2;
 use crate::context::Context;
@@ -63,7 +63,7 @@ pub(super) fn finish(token: &TokenV1) -> Option<TokenV1> {
 }
 
 /// Phase 2: after too many wrong answers the activation has to be repeated.
-pub(super) fn fall_back(token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
+pub(super) fn reset_activation(token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
     let rolling_out = token_info::text(&token.info, ROLLOUT) == Some("2");
     if !rolling_out || wrong_answers < settings.number("OcraMaxChallengeRequests", 3) {
         return None;
@@ -158,7 +158,7 @@ pub(super) fn activate(
     draft.seed = Some(SecretText::new(HEXLOWER.encode(&key)));
 
     let message = request.ocra.message.as_deref().unwrap_or_default();
-    let challenge = question::generate(&mut cx.random, suite, None, message)?;
+    let challenge = challenge_builder::generate(&mut cx.random, suite, None, message)?;
     let id = fresh_id(cx, 0)?;
     let token_ref = (&draft.serial, &draft.token);
     let callback =

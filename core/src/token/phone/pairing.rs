@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 use super::phone_refusal;
 use crate::algo::phone::ServerKey;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
-use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decide::stored::settings::set_secret;
 use crate::decision::{Refusal, Stop};
@@ -26,18 +26,18 @@ const PARTITION_KEY: &str = "partition";
 pub(crate) const PAIRING_UNTIL: &str = "pairing_until";
 
 /// Both the first private partition and the number of private partitions, so that all fit into an `i32`.
-const PRIVATE: u32 = 1 << 30;
+const PRIVATE_BASE: u32 = 1 << 30;
 
 /// Name of the cluster secret from which the keys of private partitions are derived.
 const ROOT_KEY: &str = "pairing-root-key";
 
 /// Opens a token for pairing, and returns its partition. Earlier pairing URLs of a private partition become invalid.
 pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Result<u32, Stop> {
-    let named = match resolve_owner(cx, token)? {
+    let from_policy = match resolve_owner(cx, token)? {
         Some(owner) => value(cx, &PARTITION, PolicyTarget::user(&owner))?,
         None => None,
     };
-    let partition = match named {
+    let partition = match from_policy {
         Some(number) => {
             u32::try_from(number).map_err(|_| Refusal::Other(format!("there is no partition {number}")))?
         }
@@ -47,7 +47,7 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
                 let root = Zeroizing::new(cx.random.bytes::<32>());
                 put_cluster_secret(cx, ROOT_KEY, &*root)?;
             }
-            PRIVATE + cx.random.below(PRIVATE)
+            PRIVATE_BASE + cx.random.below(PRIVATE_BASE)
         }
     };
     let until = cx.facts.now.plus_seconds(cx.view.configuration().settings.pairing_seconds()).seconds();
@@ -58,7 +58,7 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
 
 /// Blocks pairing until re-enrollment if the unpaired token uses a shared key, since its serial is no longer secret.
 pub(super) fn reset(token: &mut TokenV1) {
-    if partition_of(token) < PRIVATE {
+    if partition_of(token) < PRIVATE_BASE {
         token.info.insert(PAIRING_UNTIL.into(), InfoValue::Integer(0));
     }
 }
@@ -76,7 +76,7 @@ pub(crate) fn accepts(token: &TokenV1, partition: u32, now: UnixMillis) -> bool 
 }
 
 fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
-    if partition < PRIVATE {
+    if partition < PRIVATE_BASE {
         return Ok(None);
     }
     let Some(root) = cluster_secret(cx, ROOT_KEY)? else { return Ok(None) };

@@ -2,7 +2,7 @@
 
 use data_encoding::BASE64;
 
-use super::{ACTIVE, PushChallengeData, PushResponse, UNPAIRED, with_caller};
+use super::{ACTIVE, PushChallengeData, PushResponse, UNPAIRED, append_origin};
 use crate::algo::phone::{
     Decision, MESSAGE_MAX, Pairing, PairingResponse, PhoneTokenType, PushChallenge, PushContent,
     transaction_number, verify_decision,
@@ -10,7 +10,7 @@ use crate::algo::phone::{
 use crate::context::Context;
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
-use crate::message::text::MessageBody;
+use crate::message::template::MessageBody;
 use crate::policy::catalogue::authentication::{PUSHTOKEN_CHALLENGE_URL, PUSHTOKEN_PAIRING_URL};
 use crate::record::{Channel, InfoValue, TokenInfo, TokenV1};
 use crate::secret::SecretText;
@@ -113,7 +113,7 @@ pub(super) fn issue_challenge(
     let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
     // The app signs the text, so client-supplied transaction text must not be changed.
     let is_client_text = trigger.auth.entry.is_login() && client_text(trigger).is_some();
-    let mut display = if is_client_text { text.to_owned() } else { with_caller(text, trigger) };
+    let mut display = if is_client_text { text.to_owned() } else { append_origin(text, trigger) };
     display.truncate(display.floor_char_boundary(MESSAGE_MAX));
     let request = match (state(info), text.rsplit_once('@')) {
         (KEY_RECEIVED | CHALLENGE_SENT, _) => PushContent::Pairing(trigger.serial.as_str()),
@@ -134,9 +134,9 @@ pub(super) fn issue_challenge(
     let (url, signed) = ask
         .url(scheme(&settings.settings), &server, (number, &key), cx.random.bytes())
         .map_err(phone_refusal)?;
-    let sending =
+    let outgoing =
         OtpMessage { channel: Channel::Push, trigger, otp: SecretText::new(url), address_key: ADDRESS };
-    send(cx, sending, DeliveryMode::BeforeReply, |_, _| Ok(MessageBody::Push))?;
+    send(cx, outgoing, DeliveryMode::BeforeReply, |_, _| Ok(MessageBody::Push))?;
     Ok(BASE64.encode(&signed))
 }
 

@@ -7,11 +7,11 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{APP, PRIVACYIDEA_APP, PushChallengeData, PushResponse, UNPAIRED, with_caller};
+use super::{APP, PRIVACYIDEA_APP, PushChallengeData, PushResponse, UNPAIRED, append_origin};
 use crate::algo::rsa::{PhoneKey, SigningKey};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question as Outside;
@@ -182,8 +182,8 @@ impl PhoneEnrollment<'_> {
         let is_expired = until
             .and_then(|until| u64::try_from(until).ok())
             .is_none_or(|until| until < cx.facts.now.seconds());
-        let known = token_info::text(&token.info, CREDENTIAL).unwrap_or_default();
-        if is_expired || !constant_time_eq(hash(self.credential).as_bytes(), known.as_bytes()) {
+        let stored_hash = token_info::text(&token.info, CREDENTIAL).unwrap_or_default();
+        if is_expired || !constant_time_eq(hash(self.credential).as_bytes(), stored_hash.as_bytes()) {
             return Ok(None);
         }
         if !PhoneKey::new(self.public_key).is_usable() {
@@ -232,7 +232,7 @@ impl PushChallengeData {
     }
 
     /// Marks the code as displayed and returns the updated challenge data.
-    pub(crate) fn with_code(mut self) -> String {
+    pub(crate) fn mark_code_shown(mut self) -> String {
         if let Some(question) = &mut self.question {
             question.is_accepted = true;
         }
@@ -249,14 +249,14 @@ pub(crate) fn is_fresh_timestamp(now: UnixMillis, timestamp: &str, seconds: u64)
 }
 
 /// Suffixes appended to the prompt.
-const WITH_CODE: &str = ", and enter the code that it shows";
-const WITH_BUTTON: &str = ": press ";
+const CODE_SUFFIX: &str = ", and enter the code that it shows";
+const BUTTON_SUFFIX: &str = ": press ";
 
 /// Extracts the button to press and whether a code is required from a push challenge's message, for pages that use
 /// their own wording.
 #[must_use]
 pub fn parse_push_prompt(message: &str) -> (&str, bool) {
-    (message.rsplit_once(WITH_BUTTON).map_or("", |(_, button)| button), message.ends_with(WITH_CODE))
+    (message.rsplit_once(BUTTON_SUFFIX).map_or("", |(_, button)| button), message.ends_with(CODE_SUFFIX))
 }
 
 /// Builds the message for the client and the prompt for the phone.
@@ -278,14 +278,14 @@ pub(super) fn issue_challenge(
     let mut question = PushPrompt {
         nonce: BASE32_NOPAD.encode(&cx.random.bytes::<20>()),
         title: cx.view.configuration().settings.site_name().to_owned(),
-        question: with_caller(text, trigger),
+        question: append_origin(text, trigger),
         ..PushPrompt::default()
     };
     let message = match mode.as_deref() {
         Some("plain") => prompt,
         Some("code") => {
             question.has_code = true;
-            format!("{prompt}{WITH_CODE}")
+            format!("{prompt}{CODE_SUFFIX}")
         }
         _ => {
             while question.buttons.len() < BUTTONS {
@@ -296,7 +296,7 @@ pub(super) fn issue_challenge(
             }
             let right = usize::try_from(cx.random.below(3)).unwrap_or(0);
             question.right = question.buttons.get(right).cloned();
-            format!("{prompt}{WITH_BUTTON}{}", question.right.as_deref().unwrap_or_default())
+            format!("{prompt}{BUTTON_SUFFIX}{}", question.right.as_deref().unwrap_or_default())
         }
     };
     Ok((message, question))

@@ -14,7 +14,7 @@ use super::site::{Site, init_request, p, typed_request};
 const U1: &str = "https://s.example/validate/check_t";
 
 /// Enrolls an unassigned OCRA2 token in these realms.
-fn unowned(site: &mut Site, realms: &[&str]) {
+fn add_unassigned(site: &mut Site, realms: &[&str]) {
     let request = init_request("O1", "1234", "", "r1");
     site.init(&Init { token_type: Some("ocra2".to_owned()), ..request }).unwrap();
     site.state.change_token("O1", |token| {
@@ -113,13 +113,13 @@ cases! {
     }
 
     an_unowned_token_needs_the_same_url_in_all_its_realms(site) {
-        unowned(&mut site, &["r1", "r2"]);
+        add_unassigned(&mut site, &["r1", "r2"]);
         site.policy(p(&format!("qrtanurl={U1}")));
         assert_eq!(callback(&mut site, &[]), U1);
         site.policy(p("qrtanurl=https://two/").named("B").realm("r2"));
         let refusal = trigger(&mut site, &[]).unwrap_err().to_string();
         assert!(refusal.contains(U1) && refusal.contains("https://two/ in r2"), "{refusal}");
-        unowned(&mut site, &[]);
+        add_unassigned(&mut site, &[]);
         assert_eq!(callback(&mut site, &[]), U1, "only * matches a token without realm");
     }
 }

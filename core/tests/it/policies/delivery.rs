@@ -4,7 +4,7 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::decision::Effect;
-use tessera_core::message::text::MessageBody;
+use tessera_core::message::template::MessageBody;
 use tessera_core::record::{IndexKey, TokenType};
 use tessera_core::state::StateRead as _;
 use tessera_core::token::challenge::Attribute;
@@ -326,9 +326,9 @@ cases! {
 
 #[test]
 fn the_request_replaces_the_text_of_the_next_sms_unless_it_is_enforced() {
-    for (more, expected) in [("", "359152 x"), ("enforce_smstext, ", "Next 359152")] {
+    for (extra_action, expected) in [("", "359152 x"), ("enforce_smstext, ", "Next 359152")] {
         let mut site = Site::new();
-        site.with_message_token("sms").policy(p(&format!("autosms, {more}smstext=\"Next <otp>\"")));
+        site.with_message_token("sms").policy(p(&format!("autosms, {extra_action}smstext=\"Next <otp>\"")));
         assert_eq!(site.log_in(&[("data", "x")])[1], expected);
     }
 }

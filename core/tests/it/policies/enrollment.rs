@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, RowReport};
 use tessera_core::decide::tokens::lifecycle::{Assign, SetActive, Unassign};
-use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::Format;
 use tessera_core::record::Pin;
@@ -97,14 +97,14 @@ cases! {
                 ImportOutcome::Failed(why) => panic!("{why}"),
             };
             let text = rows.iter().map(letter).collect::<String>();
-            (text, coming.active_in(&"r2".into()), coming)
+            (text, coming.active_count(&"r2".into()), coming)
         };
         let dry = ImportBatch { dry_run: true, ..all.clone() };
         let (text, added, _) = outcomes(&dry);
         assert_eq!((text.as_str(), added), ("cucf", 2));
         // The caller keeps track of earlier batches.
         let (_, _, before) = outcomes(&ImportBatch { rows: all.rows[..2].into(), ..dry.clone() });
-        let next_batch = ImportBatch { rows: all.rows[2..].into(), before: Arc::new(before), ..dry };
+        let next_batch = ImportBatch { rows: all.rows[2..].into(), added_earlier: Arc::new(before), ..dry };
         assert_eq!(outcomes(&next_batch).0, "cf");
         assert_eq!(outcomes(&ImportBatch { enable: false, dry_run: true, ..all.clone() }).0, "cucc");
         assert_eq!(outcomes(&all).0, "cucf");
@@ -121,7 +121,7 @@ cases! {
         let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, enable: true, ..ImportBatch::default() };
         let before = site.state.run(&ImportBatch { rows: all.rows[..1].into(), dry_run: true, ..all.clone() }).unwrap().added;
-        let next_batch = ImportBatch { rows: all.rows[1..].into(), dry_run: true, before: Arc::new(before), ..all.clone() };
+        let next_batch = ImportBatch { rows: all.rows[1..].into(), dry_run: true, added_earlier: Arc::new(before), ..all.clone() };
         for (request, possible) in [(next_batch, 1), (all, 2)] {
             let reports = site.state.run(&request).unwrap().rows;
             let created = reports.iter().take_while(|row| row.outcome == ImportOutcome::Created).count();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use tessera_core::backoff::Backoff;
-use tessera_core::message::route::{NextStep, Route, SendOutcome};
+use tessera_core::message::failover::{Failover, NextStep, SendOutcome};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::ProviderName;
 
@@ -18,13 +18,13 @@ struct Node {
 }
 
 impl Node {
-    fn without(down: &[&'static str]) -> Self {
+    fn with_outages(down: &[&'static str]) -> Self {
         Self { down: down.iter().copied().collect(), ..Self::default() }
     }
 
     /// Sends a message at this time; returns the providers tried and the outcome.
     fn send(&mut self, providers: &str, seconds: u64) -> (String, NextStep) {
-        let mut route = Route::new(providers.split(' ').map(ProviderName::from).collect());
+        let mut route = Failover::new(providers.split(' ').map(ProviderName::from).collect());
         let mut next = route.begin(&self.backoff, AT(seconds));
         let mut tried = Vec::new();
         while let NextStep::Try(provider) = next {
@@ -40,52 +40,52 @@ impl Node {
     }
 
     #[track_caller]
-    fn sends(&mut self, seconds: u64, tried: &str) {
+    fn assert_sends(&mut self, seconds: u64, tried: &str) {
         assert_eq!(self.send("pA pB pC", seconds), (tried.to_owned(), NextStep::Sent), "at {seconds} s");
     }
 }
 
 #[test]
 fn the_first_provider_sends_when_all_are_up() {
-    Node::default().sends(0, "pA");
+    Node::default().assert_sends(0, "pA");
 }
 
 #[test]
 fn failing_provider_is_retried_with_backoff() {
-    let mut node = Node::without(&["pA"]);
-    node.sends(0, "pA pB");
-    node.sends(10, "pB");
-    node.sends(59, "pB");
-    node.sends(60, "pA pB");
-    node.sends(149, "pB");
-    node.sends(150, "pA pB");
-    node.sends(299, "pB");
+    let mut node = Node::with_outages(&["pA"]);
+    node.assert_sends(0, "pA pB");
+    node.assert_sends(10, "pB");
+    node.assert_sends(59, "pB");
+    node.assert_sends(60, "pA pB");
+    node.assert_sends(149, "pB");
+    node.assert_sends(150, "pA pB");
+    node.assert_sends(299, "pB");
     node.down.clear();
-    node.sends(300, "pA");
+    node.assert_sends(300, "pA");
     node.down.insert("pA");
-    node.sends(310, "pA pB");
-    node.sends(369, "pB");
-    node.sends(370, "pA pB");
+    node.assert_sends(310, "pA pB");
+    node.assert_sends(369, "pB");
+    node.assert_sends(370, "pA pB");
 }
 
 #[test]
 fn backoff_is_capped() {
-    let mut node = Node::without(&["pA"]);
+    let mut node = Node::with_outages(&["pA"]);
     let mut now = 0;
     for wait in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710] {
-        node.sends(now, "pA pB");
+        node.assert_sends(now, "pA pB");
         now += wait;
-        node.sends(now - 1, "pB");
+        node.assert_sends(now - 1, "pB");
     }
 }
 
 #[test]
 fn a_message_fails_while_no_provider_can_be_reached() {
-    let mut node = Node::without(&["pA", "pB", "pC"]);
+    let mut node = Node::with_outages(&["pA", "pB", "pC"]);
     assert_eq!(node.send("pA pB pC", 0), ("pA pB pC".to_owned(), NextStep::NoneReachable));
     assert_eq!(node.send("pA pB pC", 10), (String::new(), NextStep::NoneReachable));
     node.down.clear();
-    node.sends(60, "pA");
+    node.assert_sends(60, "pA");
 }
 
 #[test]
@@ -98,16 +98,16 @@ fn a_refused_message_goes_to_no_other_provider() {
 
 #[test]
 fn each_list_of_providers_has_its_own_order() {
-    let mut node = Node::without(&["pA"]);
-    node.sends(0, "pA pB");
+    let mut node = Node::with_outages(&["pA"]);
+    node.assert_sends(0, "pA pB");
     assert_eq!(node.send("pB pA", 1), ("pB".to_owned(), NextStep::Sent));
 }
 
 /// Backoff state is per node, so the next leader tries pA again.
 #[test]
 fn backoff_is_per_node() {
-    Node::without(&["pA"]).sends(0, "pA pB");
-    Node::without(&["pA"]).sends(10, "pA pB");
+    Node::with_outages(&["pA"]).assert_sends(0, "pA pB");
+    Node::with_outages(&["pA"]).assert_sends(10, "pA pB");
 }
 
 /// Twenty concurrent failures count as one: pA is skipped for 60 seconds, then for 90.
@@ -115,7 +115,7 @@ fn backoff_is_per_node() {
 fn failures_at_the_same_time_count_once() {
     let mut backoff = Backoff::default();
     for (now, wait) in [(0, 60), (60, 90)] {
-        let mut routes = vec![Route::new(["pA", "pB"].map(ProviderName::from).to_vec()); 20];
+        let mut routes = vec![Failover::new(["pA", "pB"].map(ProviderName::from).to_vec()); 20];
         for route in &mut routes {
             assert_eq!(route.begin(&backoff, AT(now)), NextStep::Try("pA".into()));
         }

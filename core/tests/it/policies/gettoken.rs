@@ -1,7 +1,7 @@
 //! `/gettoken`: which OTPs are shown, to whom, and how many.
 
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtpReply, GetOtps};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;

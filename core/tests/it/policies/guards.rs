@@ -12,14 +12,16 @@ mod waivers;
 use tessera_core::decide::auth_context::{CallingStation, LoginSource};
 use tessera_core::decide::challenge::ChallengedToken;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::phone::{EnrollPhone, PrivacyideaPushResponse};
+use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
+use tessera_core::decide::login::phone_app::{EnrollPhone, PrivacyideaPushResponse};
 use tessera_core::decide::login::privacyidea::{Credential, PrivacyideaCheck};
 use tessera_core::decide::login::radius::RadiusLogin;
-use tessera_core::decide::login::second_factor::{SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::selfservice::session::SessionCredential;
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
-use tessera_core::decide::selfservice::verify::{VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep};
+use tessera_core::decide::selfservice::verify_factor::{
+    VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep,
+};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::decision::Refusal;
@@ -30,7 +32,7 @@ use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use super::site::{Site, init_request, p};
-use crate::phone::{PUBLIC, signed};
+use crate::phone::{PUBLIC, sign_text};
 use crate::state::TestState;
 
 const PASSWORD: &str = "pw-hans";
@@ -91,7 +93,7 @@ impl Site {
             EntryPoint::Validate => self.state.run(&check),
             EntryPoint::Plugin => {
                 let request =
-                    PrivacyideaCheck { credential: Credential::Named(check), supports_offline: false };
+                    PrivacyideaCheck { credential: Credential::UserOrSerial(check), supports_offline: false };
                 self.state.run(&request).map(|reply| reply.verdict)
             }
             EntryPoint::Radius => self.state.run(&RadiusLogin {
@@ -133,9 +135,9 @@ impl Site {
         serial: Option<&str>,
         transaction: Option<&str>,
     ) -> VerifyOutcome {
-        let prove = VerifyFactor::new(VerifyPurpose::SignIn, step, serial.map(str::to_owned));
+        let verify = VerifyFactor::new(VerifyPurpose::SignIn, step, serial.map(str::to_owned));
         let outcome = self
-            .run_action(session, VerifyFactor { transaction: transaction.map(str::to_owned), ..prove })
+            .run_action(session, VerifyFactor { transaction: transaction.map(str::to_owned), ..verify })
             .unwrap_or_default();
         if let Some(issued) = &outcome.new_session {
             session.secret = issued.secret.clone();
@@ -199,14 +201,14 @@ impl Site {
             return None;
         };
         let data: serde_json::Value = serde_json::from_str(&stored.data).unwrap();
-        let member = |name: &str| data["question"][name].as_str().unwrap().to_owned();
-        stored.open.then(|| (member("nonce"), member("question")))
+        let field = |name: &str| data["question"][name].as_str().unwrap().to_owned();
+        stored.open.then(|| (field("nonce"), field("question")))
     }
 
     /// Confirms this login's push prompt. Returns false if there is none.
     fn tap(&mut self, challenges: &[ChallengedToken]) -> bool {
         let Some((nonce, _)) = self.prompt(challenges) else { return false };
-        let signature = signed(&format!("{nonce}|P1"));
+        let signature = sign_text(&format!("{nonce}|P1"));
         let decision = PrivacyideaPushResponse {
             serial: "P1".to_owned(),
             nonce,

@@ -35,8 +35,8 @@ fn table() -> String {
             .unwrap();
         for row in rows {
             let description = row.description().replace('|', "\\|").replace('<', "&lt;").replace('*', "\\*");
-            let waits = row.missing_feature().map_or("", |feature| feature.name());
-            writeln!(text, "| `{}` | {} | {description} | {waits} |", row.name, values(row)).unwrap();
+            let missing = row.missing_feature().map_or("", |feature| feature.name());
+            writeln!(text, "| `{}` | {} | {description} | {missing} |", row.name, values(row)).unwrap();
         }
     }
     text.push('\n');

@@ -11,7 +11,7 @@ use tessera_core::decide::messages::compose::{
 };
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::message::Providers;
-use tessera_core::message::text::{Mail, MessageValues};
+use tessera_core::message::template::{Mail, MessageValues};
 use tessera_core::record::{Channel, Key};
 use tessera_core::secret::SecretText;
 use tessera_core::user::{ProviderName, RealmName, Serial};

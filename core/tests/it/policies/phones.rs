@@ -1,7 +1,7 @@
 //! `qrtoken_*`, `pushtoken_*` and `support_offline`: callback URLs and offline use.
 
 use data_encoding::BASE64URL_NOPAD;
-use tessera_core::decide::login::phone::Pair;
+use tessera_core::decide::login::phone_app::Pair;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::record::Key;
 use tessera_core::token::init::{Init, SeedSource};
@@ -15,7 +15,7 @@ const DEFAULT_URL: &str = "https://here.example/validate/pair";
 const OTHER_URL: &str = "https://there.example/validate/pair";
 const PHONE: QrPhone = QrPhone([1; 32]);
 
-fn of_type(token_type: &str, serial: &str, user: &str, realm: &str) -> Init {
+fn phone_request(token_type: &str, serial: &str, user: &str, realm: &str) -> Init {
     let token_type = Some(token_type.to_owned());
     Init { token_type, seed: SeedSource::default(), ..init_request(serial, "1234", user, realm) }
 }
@@ -38,7 +38,7 @@ fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
 fn pair(site: &mut Site, serial: &str, user: &str) {
     url(site, "qrtoken_pairing", DEFAULT_URL);
     url(site, "qrtoken_challenge", DEFAULT_URL);
-    let code = pairing_url_of(&mut site.state, &of_type("qr", serial, user, ""));
+    let code = pairing_url_of(&mut site.state, &phone_request("qr", serial, user, ""));
     site.state.run(&Pair { response: Some(PHONE.pair(&code)) }).unwrap();
     let first = Check { serial: Some(serial.to_owned()), ..request("", "1234") };
     let verdict = site.state.run(&CheckSerial(first)).unwrap();
@@ -63,7 +63,7 @@ fn gets_offline_data(site: &mut Site) -> bool {
 cases! {
     sms_callbacks_can_replace_urls(site) {
         site.policy(p("qrtoken_pairing_callback_sms=+49170111, qrtoken_challenge_callback_sms=+49170111"));
-        pairing_url_of(&mut site.state, &of_type("qr", "Q1", "hans", ""));
+        pairing_url_of(&mut site.state, &phone_request("qr", "Q1", "hans", ""));
     }
 
     realm_url_overrides_the_global_one(site) {
@@ -72,8 +72,8 @@ cases! {
             url(&mut site, &pairing, DEFAULT_URL);
             url(&mut site, &format!("{prefix}_challenge"), DEFAULT_URL);
             site.policy(p(&format!("{pairing}_callback_url={OTHER_URL}")).named("r1").realm("r1"));
-            assert!(is_paired_at(&mut site, &of_type(token_type, &format!("{prefix}1"), "hans", ""), OTHER_URL));
-            assert!(is_paired_at(&mut site, &of_type(token_type, &format!("{prefix}2"), "max", "r2"), DEFAULT_URL));
+            assert!(is_paired_at(&mut site, &phone_request(token_type, &format!("{prefix}1"), "hans", ""), OTHER_URL));
+            assert!(is_paired_at(&mut site, &phone_request(token_type, &format!("{prefix}2"), "max", "r2"), DEFAULT_URL));
         }
     }
 
@@ -84,7 +84,7 @@ cases! {
         site.policy(p(&inside).named("inside").client("192.168.0.0/16"));
         for (client, expected) in [("192.168.13.14", OTHER_URL), ("172.16.1.14", DEFAULT_URL)] {
             site.from(client);
-            assert!(is_paired_at(&mut site, &of_type("qr", "Q1", "hans", ""), expected), "{client}");
+            assert!(is_paired_at(&mut site, &phone_request("qr", "Q1", "hans", ""), expected), "{client}");
         }
     }
 
@@ -93,7 +93,7 @@ cases! {
         pair(&mut site, "Q1", "");
         site.state.delete(Key::Token("H1".into()));
         let forward_serial = Some("Q1".to_owned());
-        site.state.run(&Init { forward_serial, ..of_type("forward", "F1", "hans", "") }).unwrap();
+        site.state.run(&Init { forward_serial, ..phone_request("forward", "F1", "hans", "") }).unwrap();
         site.state.delete(Key::Policy("qrtoken_challenge".into()));
         site.state.change_token("Q1", |token| token.realms = ["r1", "r2"].map(Into::into).into());
         let of = |url: &str| format!("qrtoken_challenge_callback_url={url}");
@@ -109,7 +109,7 @@ cases! {
     push_token_without_a_challenge_url_pairs_but_is_not_challenged(site) {
         url(&mut site, "pushtoken_pairing", DEFAULT_URL);
         site.provider("push", "vendor");
-        let code = pairing_url_of(&mut site.state, &of_type("push", "P1", "hans", ""));
+        let code = pairing_url_of(&mut site.state, &phone_request("push", "P1", "hans", ""));
         site.state.run(&Pair { response: Some(PushPhone([3; 32]).pair(&code, "DEADBEEF")) }).unwrap();
         let refusal = site.check_s("P1", "1234").unwrap_err().to_string();
         assert!(refusal.contains("pushtoken_challenge_callback_url"), "{refusal}");

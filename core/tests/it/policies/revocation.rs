@@ -2,9 +2,9 @@
 
 use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::account::ShowAccount;
-use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::session::SessionCredential;
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::invite::Invite;

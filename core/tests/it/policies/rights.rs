@@ -2,13 +2,13 @@
 
 use tessera_core::context::Request;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::policy::{DelPolicy, GetPolicy};
 use tessera_core::decide::system::settings::{GetConfig, SetConfig};
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive, SetPin, Unassign};
 use tessera_core::decide::tokens::resync::Resync;
-use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::userlist::UserList;
@@ -48,7 +48,7 @@ fn enable(name: &str) -> SetActive {
     SetActive { selection: Selection::serial(name), active: true }
 }
 
-fn of_user(user: &str, realm: &str) -> Selection {
+fn select_by_user(user: &str, realm: &str) -> Selection {
     let user = UserParams { user: user.to_owned(), realm: Some(realm.to_owned()), res_conf: None };
     Selection { user, ..Selection::default() }
 }
@@ -156,11 +156,11 @@ cases! {
             (enable("NOPE"), false),
             (enable("*"), false),
             (enable("M*"), true),
-            (SetActive { selection: of_user("max", "r2"), active: true }, true),
-            (SetActive { selection: of_user("max", "r12"), active: true }, false),
-            (SetActive { selection: of_user("hans", ""), active: true }, false),
-            (SetActive { selection: of_user("", "r2"), active: true }, true),
-            (SetActive { selection: of_user("", ""), active: true }, false),
+            (SetActive { selection: select_by_user("max", "r2"), active: true }, true),
+            (SetActive { selection: select_by_user("max", "r12"), active: true }, false),
+            (SetActive { selection: select_by_user("hans", ""), active: true }, false),
+            (SetActive { selection: select_by_user("", "r2"), active: true }, true),
+            (SetActive { selection: select_by_user("", ""), active: true }, false),
         ] {
             site.allowed(&request, allowed);
         }
@@ -224,7 +224,7 @@ cases! {
         }
         site.as_admin("admin");
         let set =
-            |serial: &str| SetPin { serial: Some(serial.to_owned()), pins: CardPins::of_user("34".into()) };
+            |serial: &str| SetPin { serial: Some(serial.to_owned()), pins: CardPins::from_user_pin("34".into()) };
         for (action, motp, ocra) in
             [("setMOTPPIN", true, false), ("setOCRAPIN", false, true), ("set, setOTPPIN", false, false)]
         {

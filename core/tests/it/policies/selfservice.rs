@@ -3,17 +3,19 @@
 use data_encoding::BASE32_NOPAD;
 use ring::hmac;
 use tessera_core::context::GUARDS_LEVEL;
-use tessera_core::decide::login::phone::Pair;
+use tessera_core::decide::login::phone_app::Pair;
 use tessera_core::decide::selfservice::account::ShowAccount;
-use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::selfservice::session::{InSession, SelfServiceAction, SessionCredential};
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
-use tessera_core::decide::selfservice::verify::{VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep};
+use tessera_core::decide::selfservice::verify_factor::{
+    VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep,
+};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
-use tessera_core::message::text::MessageBody;
+use tessera_core::message::template::MessageBody;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};

@@ -1,8 +1,8 @@
 //! Administrators are signed out when their tokens are revoked.
 
 use tessera_core::context::GUARDS_LEVEL;
+use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::session::AdminLogin;
-use tessera_core::decide::admins::sign_out::is_signed_out;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::facts::AdminSession;

@@ -9,7 +9,7 @@ use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{assert_locks, login, of_type, refused};
+use super::{assert_locks, enroll_err, init_for, login};
 use crate::state::TestState;
 use crate::tokens::enroll;
 
@@ -18,7 +18,7 @@ const MIDNIGHT: u64 = 1_337_126_400;
 
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    let enrolled = enroll(&mut state, &of_type("dpw", "12341234123412341234123412341234"));
+    let enrolled = enroll(&mut state, &init_for("dpw", "12341234123412341234123412341234"));
     assert!(enrolled.seed_text.is_some() && enrolled.otpauth_url.is_none());
     assert_eq!(state.token("A").token_type, TokenType::Dpw);
     state.now = UnixMillis::from_seconds(MIDNIGHT);
@@ -43,17 +43,17 @@ fn daily_password_is_valid_all_day() {
 }
 
 #[test]
-fn wrong_values_lock() {
+fn wrong_values_lock_the_token() {
     assert_locks(&mut state(), "pin427700", "pin427701");
 }
 
 #[test]
 fn seed_is_required_and_lengths_are_bounded() {
-    let without = |generate| Init { seed: SeedSource { provided: None, generate }, ..of_type("dpw", "") };
-    assert_eq!(refused(&without(false)), Refusal::MissingParameter("otpkey"));
-    assert_eq!(refused(&without(true)), Refusal::MissingParameter("otpkey"), "genkey is not enough");
+    let without = |generate| Init { seed: SeedSource { provided: None, generate }, ..init_for("dpw", "") };
+    assert_eq!(enroll_err(&without(false)), Refusal::MissingParameter("otpkey"));
+    assert_eq!(enroll_err(&without(true)), Refusal::MissingParameter("otpkey"), "genkey is not enough");
     for digits in [0, 33] {
-        let request = Init { otplen: Some(digits), ..of_type("dpw", "k") };
-        assert!(matches!(refused(&request), Refusal::InvalidParameter { .. }), "{digits}");
+        let request = Init { otplen: Some(digits), ..init_for("dpw", "k") };
+        assert!(matches!(enroll_err(&request), Refusal::InvalidParameter { .. }), "{digits}");
     }
 }

@@ -124,12 +124,12 @@ fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     assert!(!answers_transaction(&mut state, &first.0, &early));
     assert!(state.token("F1").active);
     // The device stops reporting a signature counter, as password managers do.
-    let counted = std::mem::replace(&mut device.counter, 0);
+    let last_counter = std::mem::replace(&mut device.counter, 0);
     state.now = state.now.plus_seconds(5);
     assert!(!log_in(&mut state, &mut device));
     assert!(state.token("F1").active);
     // A clone continues from an earlier counter value.
-    device.counter = counted - 1;
+    device.counter = last_counter - 1;
     assert!(!log_in(&mut state, &mut device));
     assert!(!state.token("F1").active);
     assert!(state.last_audit().info.contains("was cloned"), "{:?}", state.last_audit().info);

@@ -8,12 +8,12 @@ use tessera_core::record::{Key, TokenType};
 use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{Init, OcraParams, SeedSource};
 
-use super::{login, of_type, refused};
+use super::{enroll_err, init_for, login};
 use crate::state::TestState;
 use crate::tokens::{OTPS, SEED, answer_request, check, check_request, enroll, init, run, with_token};
 
 fn forward(target: &str) -> Init {
-    Init { seed: SeedSource::default(), forward_serial: Some(target.to_owned()), ..of_type("forward", "") }
+    Init { seed: SeedSource::default(), forward_serial: Some(target.to_owned()), ..init_for("forward", "") }
 }
 
 /// Alice's token `A` forwards to bob's token `B`.
@@ -78,15 +78,15 @@ fn target_in_the_same_login_does_not_lose_its_counter() {
 #[test]
 fn target_must_exist_and_not_be_a_forward_token() {
     let mut state = state();
-    assert_eq!(refused(&forward("")), Refusal::MissingParameter("forward.serial"));
-    assert!(matches!(refused(&forward("B")), Refusal::InvalidParameter { .. }));
+    assert_eq!(enroll_err(&forward("")), Refusal::MissingParameter("forward.serial"));
+    assert!(matches!(enroll_err(&forward("B")), Refusal::InvalidParameter { .. }));
     for target in ["A", "b"] {
         let request = Init { serial: Some("C".to_owned()), ..forward(target) };
         assert!(matches!(state.run(&request), Err(Refusal::InvalidParameter { .. })), "{target}");
     }
     state.delete(Key::Token("B".into()));
     login(&mut state, &otp(0), false);
-    assert!(state.last_audit().info.contains("token A: the token it forwards to does not exist"));
+    assert!(state.last_audit().info.contains("token A: the target token does not exist"));
 }
 
 /// LinOTP resets the target's counter to 0 here; we do not.

@@ -8,14 +8,14 @@ use tessera_core::secret::{Purpose, SecretText};
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{CardPins, Init, SeedSource};
 
-use super::{assert_locks, login, of_type, refused};
+use super::{assert_locks, enroll_err, init_for, login};
 use crate::state::TestState;
 use crate::tokens::{enroll, with_token};
 
 const SEED: &str = "0123456789abcdef";
 
 fn motp() -> Init {
-    Init { device_pin: Some(SecretText::from("6666")), ..of_type("motp", SEED) }
+    Init { device_pin: Some(SecretText::from("6666")), ..init_for("motp", SEED) }
 }
 
 /// Returns a state whose clock is `offset` slots from slot 129612120.
@@ -42,13 +42,13 @@ fn value_of_a_slot_is_accepted_once() {
 /// The window is twice the count window of 10, in slots of 10 seconds.
 #[test]
 fn window_reaches_twenty_slots_back_and_nineteen_ahead() {
-    for (moved, accepted) in [(20, true), (21, false), (-19, true), (-20, false)] {
-        login(&mut state_at(moved), "pin6ed4e4", accepted);
+    for (offset, accepted) in [(20, true), (21, false), (-19, true), (-20, false)] {
+        login(&mut state_at(offset), "pin6ed4e4", accepted);
     }
 }
 
 #[test]
-fn wrong_values_lock() {
+fn wrong_values_lock_the_token() {
     assert_locks(&mut state_at(0), "pin000000", "pin6ed4e4");
 }
 
@@ -58,19 +58,21 @@ fn device_pin_is_sealed_and_can_be_changed() {
     let sealed = state.token("A").user_pin.clone().unwrap();
     assert_eq!(state.keyring.open(Purpose::UserPin, "A", &sealed).unwrap().as_slice(), b"6666");
     login(&mut state, "pin7abf75", false);
-    let pin =
-        |serial: &str| SetPin { serial: Some(serial.to_owned()), pins: CardPins::of_user("77777777".into()) };
+    let pin = |serial: &str| SetPin {
+        serial: Some(serial.to_owned()),
+        pins: CardPins::from_user_pin("77777777".into()),
+    };
     state.run(&pin("A")).unwrap();
     assert!(state.last_audit().success);
     login(&mut state, "pin7abf75", true);
     assert_eq!(state.run(&pin("B")), Err(Refusal::UnknownSerial("B".to_owned())));
-    enroll(&mut state, &Init { serial: Some("H".to_owned()), ..of_type("hmac", "3132") });
+    enroll(&mut state, &Init { serial: Some("H".to_owned()), ..init_for("hmac", "3132") });
     let unsupported = Refusal::Unsupported { operation: "setPin", token_type: "hmac" };
     assert_eq!(state.run(&pin("H")), Err(unsupported));
 }
 
 #[test]
-fn generated_seed_is_upper_case_and_wins() {
+fn generated_seed_is_uppercase_and_takes_precedence() {
     let mut state = TestState::with_users();
     let both = SeedSource { provided: Some(SecretText::from(SEED)), generate: true };
     let enrolled = enroll(&mut state, &Init { seed: both, ..motp() });
@@ -96,12 +98,12 @@ fn uri_encodes_the_seed_as_text() {
 #[test]
 fn seed_and_device_pin_are_required() {
     let without = Init { seed: SeedSource::default(), ..motp() };
-    assert_eq!(refused(&without), Refusal::MissingParameter("otpkey"));
+    assert_eq!(enroll_err(&without), Refusal::MissingParameter("otpkey"));
     for pin in [None, Some(SecretText::from(""))] {
-        assert_eq!(refused(&Init { device_pin: pin, ..motp() }), Refusal::MissingParameter("otppin"));
+        assert_eq!(enroll_err(&Init { device_pin: pin, ..motp() }), Refusal::MissingParameter("otppin"));
     }
     let text = SeedSource { provided: Some(SecretText::from("xyz")), generate: false };
-    let sentence = "The provided token seed contains non-hexadecimal characters";
-    assert_eq!(refused(&Init { seed: text, ..motp() }).to_string(), sentence);
-    assert!(matches!(refused(&Init { otplen: Some(7), ..motp() }), Refusal::InvalidParameter { .. }));
+    let message = "The provided token seed contains non-hexadecimal characters";
+    assert_eq!(enroll_err(&Init { seed: text, ..motp() }).to_string(), message);
+    assert!(matches!(enroll_err(&Init { otplen: Some(7), ..motp() }), Refusal::InvalidParameter { .. }));
 }

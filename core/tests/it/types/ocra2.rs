@@ -8,7 +8,7 @@ use tessera_core::algo::pbkdf2;
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::transaction::TransactionVerdict;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
@@ -16,7 +16,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
 
-use super::{of_type, refused};
+use super::{enroll_err, init_for};
 use crate::state::TestState;
 use crate::tokens::{check_request, enroll, run, transaction_request, with_token};
 
@@ -28,7 +28,7 @@ const TIME: &str = "OCRA-1:HOTP-SHA512-8:QA10-T1M";
 
 fn ocra2(suite: &str) -> Init {
     let ocra = OcraParams { suite: Some(suite.to_owned()), ..OcraParams::default() };
-    Init { ocra, ..of_type("ocra2", HEX) }
+    Init { ocra, ..init_for("ocra2", HEX) }
 }
 
 fn state(suite: &str) -> TestState {
@@ -310,7 +310,7 @@ fn automatic_resync_needs_two_answers_in_a_row() {
 fn rollout(state: &mut TestState) -> BTreeMap<&'static str, String> {
     let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
     let seed = SeedSource { provided: None, generate: true };
-    enroll_detail(state, &Init { ocra, seed, ..of_type("ocra2", "") })
+    enroll_detail(state, &Init { ocra, seed, ..init_for("ocra2", "") })
 }
 
 fn activation(code: &str) -> Init {
@@ -319,7 +319,7 @@ fn activation(code: &str) -> Init {
         message: Some("TestTA".to_owned()),
         ..OcraParams::default()
     };
-    Init { serial: None, ocra, seed: SeedSource { provided: None, generate: true }, ..of_type("ocra2", "") }
+    Init { serial: None, ocra, seed: SeedSource { provided: None, generate: true }, ..init_for("ocra2", "") }
 }
 
 fn enroll_detail(state: &mut TestState, request: &Init) -> BTreeMap<&'static str, String> {
@@ -384,15 +384,15 @@ fn the_shared_secret_may_be_given() {
         Init {
             ocra,
             seed: SeedSource { provided: given.map(SecretText::from), generate },
-            ..of_type("ocra2", "")
+            ..init_for("ocra2", "")
         }
     };
     let mut state = TestState::with_users();
     assert_eq!(enroll_detail(&mut state, &begin(Some(HEX), false))["sharedsecret"], HEX);
     let nonce = &enroll_detail(&mut state, &activation(CODE))["nonce"];
     assert_eq!(app_key(HEX, nonce).len(), 32);
-    assert_eq!(refused(&begin(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
-    assert!(matches!(refused(&begin(None, false)), Refusal::InvalidParameter { .. }));
+    assert_eq!(enroll_err(&begin(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
+    assert!(matches!(enroll_err(&begin(None, false)), Refusal::InvalidParameter { .. }));
 }
 
 #[test]
@@ -433,16 +433,16 @@ fn activation_needs_a_pending_rollout_and_a_valid_code() {
 #[test]
 fn suites_seeds_and_digits_are_checked() {
     for suite in ["OCRA-1:HOTP-MD5-6:QN08", "nonsense"] {
-        assert!(matches!(refused(&ocra2(suite)), Refusal::InvalidParameter { .. }), "{suite}");
+        assert!(matches!(enroll_err(&ocra2(suite)), Refusal::InvalidParameter { .. }), "{suite}");
     }
     let with = |given: Option<&str>, generate| Init {
         seed: SeedSource { provided: given.map(SecretText::from), generate },
         ..ocra2(QN08)
     };
-    assert_eq!(refused(&with(None, false)), Refusal::MissingParameter("otpkey"));
-    assert_eq!(refused(&with(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
-    assert!(matches!(refused(&with(Some("313"), false)), Refusal::InvalidSeed(_)));
-    let mut state = with_token(&Init { ocra: OcraParams::default(), ..of_type("ocra2", HEX) });
+    assert_eq!(enroll_err(&with(None, false)), Refusal::MissingParameter("otpkey"));
+    assert_eq!(enroll_err(&with(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
+    assert!(matches!(enroll_err(&with(Some("313"), false)), Refusal::InvalidSeed(_)));
+    let mut state = with_token(&Init { ocra: OcraParams::default(), ..init_for("ocra2", HEX) });
     let suite = state.token("A").info.get("ocrasuite").cloned();
     assert_eq!(suite, Some(InfoValue::Text("OCRA-1:HOTP-SHA256-8:C-QN08".into())));
     enroll(&mut state, &ocra2(QN08));

@@ -6,18 +6,18 @@ use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::Diagnose;
-use tessera_core::decide::login::phone::{
+use tessera_core::decide::login::phone_app::{
     EnrollPhone, LinotpPushResponse, Pair, Poll, PrivacyideaPushResponse, PushResponseResult,
 };
 use tessera_core::decide::login::transaction::{ChallengeStatus, CheckStatus};
 use tessera_core::decide::login::validate::{Check, Verdict};
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::unpair::Unpair;
 use tessera_core::record::{Key, Record};
 use tessera_core::time::DateTime;
 use tessera_core::token::init::Init;
 
-use crate::phone::{PUBLIC, PushPhone, QrPhone, signed};
+use crate::phone::{PUBLIC, PushPhone, QrPhone, sign_text};
 use crate::state::TestState;
 use crate::tokens::{
     add_policy, add_provider, answer_request, check_request, pairing_url_of, run, seedless, some,
@@ -289,8 +289,8 @@ fn confirmed_push_completes_the_login_once() {
     assert_eq!(state.usage("P1").fail_count, 0);
     assert!(decide(&mut state, &phone, &transaction, true));
     assert!(!decide(&mut state, &phone, &transaction, true), "closed");
-    let seen = status(&mut state, &transaction, false);
-    assert_eq!((seen.open, seen.valid, seen.confirmed), (false, true, Some(true)));
+    let poll_result = status(&mut state, &transaction, false);
+    assert_eq!((poll_result.open, poll_result.valid, poll_result.confirmed), (false, true, Some(true)));
     assert!(answer(&mut state, &transaction, "anything").accepted);
     assert!(!answer(&mut state, &transaction, "anything").accepted, "once");
 }
@@ -365,7 +365,7 @@ fn with_privacyidea_phone(mode: &str) -> TestState {
 #[track_caller]
 fn poll_requests(state: &mut TestState) -> Vec<BTreeMap<&'static str, String>> {
     let timestamp = format!("{}.123456Z", iso_time(state));
-    let signature = signed(&format!("P1|{timestamp}"));
+    let signature = sign_text(&format!("P1|{timestamp}"));
     state.run(&Poll { serial: "P1".to_owned(), timestamp, signature }).unwrap()
 }
 
@@ -376,7 +376,7 @@ fn approve(state: &mut TestState, nonce: &str, answer: Option<&str>) -> PushResp
         serial,
         nonce,
         answer,
-        signature: signed(&text),
+        signature: sign_text(&text),
         ..PrivacyideaPushResponse::default()
     };
     state.run(&request).unwrap()
@@ -473,7 +473,7 @@ fn an_alarm_can_disable_the_token() {
         assert_ne!(transaction, second);
         let nonce = poll_requests(&mut state)[0]["nonce"].clone();
         let request = PrivacyideaPushResponse {
-            signature: signed(&format!("{nonce}|P1|decline|unknown_trigger")),
+            signature: sign_text(&format!("{nonce}|P1|decline|unknown_trigger")),
             serial: "P1".to_owned(),
             declines: true,
             reason: Some("unknown_trigger".to_owned()),
@@ -508,10 +508,14 @@ fn unauthenticated_polls_get_the_same_error() {
     };
     let now = "2001-01-01T00:00:00Z";
     assert!(
-        state.run(&poll("P1", now, signed(&format!("P1|{now}")))).unwrap_err().to_string().contains("clock")
+        state
+            .run(&poll("P1", now, sign_text(&format!("P1|{now}"))))
+            .unwrap_err()
+            .to_string()
+            .contains("clock")
     );
     let now = iso_time(&state);
-    let texts = [("P1", signed("x")), ("P1", "x".to_owned()), ("NONE", signed(&format!("NONE|{now}")))]
+    let texts = [("P1", sign_text("x")), ("P1", "x".to_owned()), ("NONE", sign_text(&format!("NONE|{now}")))]
         .map(|(serial, signature)| state.run(&poll(serial, &now, signature)).unwrap_err().to_string());
     assert!(texts.iter().all(|text| text == "Could not verify signature!"), "{texts:?}");
 }

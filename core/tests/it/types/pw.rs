@@ -5,14 +5,14 @@ use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::{Purpose, SecretText};
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{assert_locks, login, of_type, refused};
+use super::{assert_locks, enroll_err, init_for, login};
 use crate::state::TestState;
 use crate::tokens::{enroll, with_token};
 
 #[test]
 fn password_follows_the_pin_and_can_be_used_again() {
     let mut state = TestState::with_users();
-    let enrolled = enroll(&mut state, &of_type("pw", "Grüße!"));
+    let enrolled = enroll(&mut state, &init_for("pw", "Grüße!"));
     assert_eq!(enrolled.seed_text.unwrap().expose(), "Grüße!", "shown once");
     assert_eq!(enrolled.otpauth_url, None);
     assert_eq!((state.token("A").token_type, state.token("A").digits), (TokenType::Pw, 6));
@@ -27,20 +27,20 @@ fn password_follows_the_pin_and_can_be_used_again() {
 
 #[test]
 fn password_length_overrides_otplen() {
-    let mut state = with_token(&Init { otplen: Some(6), ..of_type("pw", "a longer one") });
+    let mut state = with_token(&Init { otplen: Some(6), ..init_for("pw", "a longer one") });
     assert_eq!(state.token("A").digits, 12);
     login(&mut state, "pina longer one", true);
 }
 
 #[test]
 fn password_is_stored_hashed() {
-    let mut state = with_token(&of_type("pw", "hunter2"));
+    let mut state = with_token(&init_for("pw", "hunter2"));
     let sealed = state.token("A").seed.clone().unwrap();
     let stored = state.keyring.open(Purpose::Seed, "A", &sealed).unwrap();
     let stored = std::str::from_utf8(&stored).unwrap();
     assert!(stored.starts_with("pin-hash-1:1:") && !stored.contains("hunter2"), "{stored}");
     // The same password has a different hash on another token.
-    let mut other = of_type("pw", "hunter2");
+    let mut other = init_for("pw", "hunter2");
     other.serial = Some("B".to_owned());
     enroll(&mut state, &other);
     let sealed = state.token("B").seed.clone().unwrap();
@@ -49,7 +49,7 @@ fn password_is_stored_hashed() {
 
 #[test]
 fn single_use_password_works_once() {
-    let once = Init { once: true, ..of_type("pw", "secret") };
+    let once = Init { once: true, ..init_for("pw", "secret") };
     let mut state = with_token(&once);
     assert_eq!(state.token("A").info.get("count_auth_success_max"), Some(&InfoValue::Integer(1)));
     login(&mut state, "pinwrong!", false);
@@ -62,14 +62,14 @@ fn single_use_password_works_once() {
 
 #[test]
 fn password_is_required_and_bounded() {
-    let without = |generate| Init { seed: SeedSource { provided: None, generate }, ..of_type("pw", "") };
-    assert_eq!(refused(&without(false)), Refusal::MissingParameter("otpkey"));
-    assert!(matches!(refused(&without(true)), Refusal::InvalidParameter { .. }));
-    assert_eq!(refused(&of_type("pw", "")), Refusal::MissingParameter("otpkey"));
-    let of_length = |length| {
+    let without = |generate| Init { seed: SeedSource { provided: None, generate }, ..init_for("pw", "") };
+    assert_eq!(enroll_err(&without(false)), Refusal::MissingParameter("otpkey"));
+    assert!(matches!(enroll_err(&without(true)), Refusal::InvalidParameter { .. }));
+    assert_eq!(enroll_err(&init_for("pw", "")), Refusal::MissingParameter("otpkey"));
+    let with_length = |length| {
         let given = Some(SecretText::new("ü".repeat(length)));
-        Init { seed: SeedSource { provided: given, generate: false }, ..of_type("pw", "") }
+        Init { seed: SeedSource { provided: given, generate: false }, ..init_for("pw", "") }
     };
-    assert!(matches!(refused(&of_length(256)), Refusal::InvalidParameter { .. }));
-    enroll(&mut TestState::with_users(), &of_length(255));
+    assert!(matches!(enroll_err(&with_length(256)), Refusal::InvalidParameter { .. }));
+    enroll(&mut TestState::with_users(), &with_length(255));
 }

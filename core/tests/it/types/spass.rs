@@ -3,12 +3,12 @@
 use tessera_core::decide::login::validate::Check;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{assert_locks, login, of_type};
+use super::{assert_locks, init_for, login};
 use crate::state::TestState;
 use crate::tokens::{SEED, check_request, enroll, init, pin_policy, run, with_token};
 
 fn spass() -> Init {
-    Init { seed: SeedSource::default(), ..of_type("spass", "") }
+    Init { seed: SeedSource::default(), ..init_for("spass", "") }
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn start_registration() -> (TestState, U2fKey, Value) {
     (state, U2fKey::new(), serde_json::from_str(text).unwrap())
 }
 
-fn registered() -> (TestState, U2fKey) {
+fn with_registered_key() -> (TestState, U2fKey) {
     let (mut state, key, options) = start_registration();
     state.run(&step("registration2", Some(&key.register(&options)))).unwrap();
     (state, key)
@@ -105,7 +105,7 @@ fn invalid_registrations_are_rejected() {
 
 #[test]
 fn facets_policy_controls_allowed_origins() {
-    let (mut state, mut key) = registered();
+    let (mut state, mut key) = with_registered_key();
     key.origin = "https://vpn.example.org".to_owned();
     assert!(!log_in(&mut state, &mut key));
     assert!(state.last_audit().info.contains("an origin that is not allowed"));
@@ -116,7 +116,7 @@ fn facets_policy_controls_allowed_origins() {
 
 #[test]
 fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
-    let (mut state, mut key) = registered();
+    let (mut state, mut key) = with_registered_key();
     // With two browser tabs open, the second response may arrive first.
     let (first, second) = (trigger(&mut state), trigger(&mut state));
     let (early, late) = (key.log_in(&first.1), key.log_in(&second.1));
@@ -132,7 +132,7 @@ fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
 
 #[test]
 fn counter_wraps_around() {
-    let (mut state, mut key) = registered();
+    let (mut state, mut key) = with_registered_key();
     state.change_usage("U1", |usage| {
         usage.info.insert("counter".into(), InfoValue::Integer((u32::MAX - 3).into()));
     });
@@ -143,7 +143,7 @@ fn counter_wraps_around() {
 
 #[test]
 fn offline_data_reflects_the_last_login() {
-    let (mut state, mut key) = registered();
+    let (mut state, mut key) = with_registered_key();
     add_policy(&mut state, "o", "authentication", "support_offline=u2f", "*");
     let (transaction, sign_request, _) = trigger(&mut state);
     let options = [("use_offline".to_owned(), "true".to_owned())].into();

@@ -17,7 +17,7 @@ use tessera_core::token::init::{Init, SeedSource, UpstreamParams};
 use tessera_core::token::with_sealed_server;
 use tessera_core::user::Serial;
 
-use super::{login, of_type, refused};
+use super::{enroll_err, init_for, login};
 use crate::policies::site::p;
 use crate::state::TestState;
 use crate::tokens::{
@@ -39,7 +39,7 @@ fn remote(checks_pin: Option<bool>) -> Init {
         checks_pin,
         ..UpstreamParams::default()
     };
-    Init { seed: SeedSource::default(), remote, ..of_type("remote", "") }
+    Init { seed: SeedSource::default(), remote, ..init_for("remote", "") }
 }
 
 fn http(path: &str, user: &str, pass: &str, parameters: &[(&str, &str)]) -> Question {
@@ -55,11 +55,11 @@ fn http(path: &str, user: &str, pass: &str, parameters: &[(&str, &str)]) -> Ques
     }
 }
 
-fn of_serial(pass: &str) -> Question {
+fn serial_query(pass: &str) -> Question {
     http("/validate/check_s", "", pass, &[("serial", "OATH1")])
 }
 
-fn with_pin(pass: &str) -> Question {
+fn pin_query(pass: &str) -> Question {
     http("/validate/check_s", "", pass, &[("serial", "OATH1"), ("auth_info", "true")])
 }
 
@@ -75,9 +75,9 @@ fn query_count(state: &TestState) -> usize {
 fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
     let mut state = TestState::with_users();
     assert_eq!(enroll(&mut state, &remote(None)).seed_text, None);
-    mock_reply(&mut state, of_serial("123456"), ACCEPTED);
-    mock_reply(&mut state, of_serial("654321"), REFUSED);
-    mock_reply(&mut state, of_serial("000000"), "<html>");
+    mock_reply(&mut state, serial_query("123456"), ACCEPTED);
+    mock_reply(&mut state, serial_query("654321"), REFUSED);
+    mock_reply(&mut state, serial_query("000000"), "<html>");
     login(&mut state, "pin123456", true);
     for wrong in ["pin654321", "pin000000"] {
         login(&mut state, wrong, false);
@@ -93,8 +93,8 @@ fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
 #[test]
 fn pin_and_otp_are_sent_if_the_pin_is_checked_upstream() {
     let mut state = with_token(&remote(Some(false)));
-    mock_reply(&mut state, with_pin("theirs123456"), WITH_LENGTHS);
-    mock_reply(&mut state, with_pin("pin123456"), REFUSED);
+    mock_reply(&mut state, pin_query("theirs123456"), WITH_LENGTHS);
+    mock_reply(&mut state, pin_query("pin123456"), REFUSED);
     login(&mut state, "theirs123456", true);
     let verdict = state.run(&Check { auth_info: true, ..check_request("alice", "theirs123456") }).unwrap();
     let lengths = vec![("pin_length".to_owned(), 6), ("otp_length".to_owned(), 6)];
@@ -143,7 +143,7 @@ fn upstream_user_is_the_configured_or_submitted_name() {
 #[test]
 fn challenges_of_the_other_server_are_passed_on() {
     let mut state = with_token(&remote(Some(false)));
-    mock_reply(&mut state, with_pin("theirs"), CHALLENGED);
+    mock_reply(&mut state, pin_query("theirs"), CHALLENGED);
     login(&mut state, "theirs", false);
     assert_eq!(state.usage("A").fail_count, 1, "without the policy it is a wrong OTP");
     set_challenge_response(&mut state);
@@ -152,9 +152,9 @@ fn challenges_of_the_other_server_are_passed_on() {
     assert_eq!(issued.message, "sms submitted");
     let answer = |pass: &str| answer_request("alice", pass, issued.transaction_id.as_str());
     let parameters = [("serial", "OATH1"), ("state", "77"), ("auth_info", "true")];
-    let theirs = |pass: &str| http("/validate/check_s", "", pass, &parameters);
-    mock_reply(&mut state, theirs("111111"), REFUSED);
-    mock_reply(&mut state, theirs("222222"), ACCEPTED);
+    let upstream_query = |pass: &str| http("/validate/check_s", "", pass, &parameters);
+    mock_reply(&mut state, upstream_query("111111"), REFUSED);
+    mock_reply(&mut state, upstream_query("222222"), ACCEPTED);
     assert!(!state.run(&answer("111111")).unwrap().accepted);
     assert!(state.run(&answer("222222")).unwrap().accepted);
     assert!(!state.run(&answer("222222")).unwrap().accepted, "the challenge is closed");
@@ -171,7 +171,7 @@ fn locally_checked_pin_triggers_a_challenge() {
     let issued = state.run(&check_request("alice", "pin")).unwrap();
     let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
     assert_eq!((issued.message.as_str(), query_count(&state)), ("Remote Otp: ", 0));
-    mock_reply(&mut state, of_serial("123456"), ACCEPTED);
+    mock_reply(&mut state, serial_query("123456"), ACCEPTED);
     let answer = answer_request("alice", "123456", issued.transaction_id.as_str());
     assert!(state.run(&answer).unwrap().accepted);
 }
@@ -184,7 +184,7 @@ fn radius(checks_pin: Option<bool>) -> Init {
         checks_pin,
         ..UpstreamParams::default()
     };
-    Init { seed: SeedSource::default(), radius, ..of_type("radius", "") }
+    Init { seed: SeedSource::default(), radius, ..init_for("radius", "") }
 }
 
 fn packet(pass: &str, state: Option<&str>) -> Question {
@@ -237,7 +237,7 @@ fn upstream_parameters_are_required() {
         let (mut remote, mut radius) = (remote(None), radius(None));
         change(&mut remote.remote);
         change(&mut radius.radius);
-        (refused(&remote), refused(&radius))
+        (enroll_err(&remote), enroll_err(&radius))
     };
     let (remote, radius) = without(|params| params.server = None);
     assert_eq!(remote, Refusal::MissingParameter("remote.server"));
@@ -251,7 +251,7 @@ fn upstream_parameters_are_required() {
     for (change, name) in table {
         let mut request = self::radius(None);
         change(&mut request.radius);
-        assert_eq!(refused(&request), Refusal::MissingParameter(name));
+        assert_eq!(enroll_err(&request), Refusal::MissingParameter(name));
     }
 }
 
@@ -262,10 +262,10 @@ fn server_password_is_never_exposed() {
     state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
     let server = |url: &str| {
         let remote = UpstreamParams { server: some(url), serial: some("OATH1"), ..UpstreamParams::default() };
-        Init { seed: SeedSource::default(), remote, ..of_type("remote", "") }
+        Init { seed: SeedSource::default(), remote, ..init_for("remote", "") }
     };
     enroll(&mut state, &server("https://me:geheim@one.example/, https://two.example"));
-    let mut question = of_serial("123456");
+    let mut question = serial_query("123456");
     let Question::ForwardLogin { servers, .. } = &mut question else { panic!() };
     servers[0] = RemoteServer::Http {
         url: "https://me:geheim@one.example/validate/check_s".to_owned(),
@@ -293,7 +293,7 @@ fn with_local_token() -> TestState {
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     let down = Answer::Unavailable("no server can be reached".to_owned());
     for otp in RFC_OTPS.iter().chain(&["000000"]) {
-        state.answers.extend([(of_serial(otp), down.clone()), (packet(otp, None), down.clone())]);
+        state.answers.extend([(serial_query(otp), down.clone()), (packet(otp, None), down.clone())]);
     }
     state
 }
@@ -312,7 +312,7 @@ fn local_match_skips_upstream_servers() {
     );
     let failures = ["A", "R", "B"].map(|serial| state.usage(serial).fail_count);
     assert_eq!(failures, [0, 0, 1], "an outage does not count as a failure");
-    mock_reply(&mut state, of_serial("111111"), ACCEPTED);
+    mock_reply(&mut state, serial_query("111111"), ACCEPTED);
     state.answers.push((packet("111111", None), Answer::Remote(RemoteReply::Rejected)));
     login(&mut state, "pin111111", true);
     assert_eq!((&*state.last_audit().serial, state.usage("B").fail_count), ("A", 0));
@@ -346,7 +346,7 @@ fn an_outage_counts_only_against_tokens_with_the_same_pin() {
 fn guesses_still_count_during_an_outage() {
     let mut state = with_token(&Init { pin: None, ..remote(None) });
     enroll(&mut state, &init("B", RFC_SEED, "other", "alice"));
-    enroll(&mut state, &Init { serial: some("S"), pin: Some("word".into()), ..of_type("spass", "") });
+    enroll(&mut state, &Init { serial: some("S"), pin: Some("word".into()), ..init_for("spass", "") });
     login(&mut state, "123456", false);
     login(&mut state, "guess", false);
     assert_eq!(["B", "S"].map(|serial| state.usage(serial).fail_count), [2, 2]);
@@ -380,13 +380,13 @@ fn result_while_pending(state: &TestState, pass: &str, late: &Question) -> Optio
 fn one_accepting_server_is_enough() {
     let mut state = with_token(&remote(None));
     enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
-    mock_reply(&mut state, of_serial("123456"), ACCEPTED);
-    mock_reply(&mut state, of_serial("654321"), REFUSED);
+    mock_reply(&mut state, serial_query("123456"), ACCEPTED);
+    mock_reply(&mut state, serial_query("654321"), REFUSED);
     assert_eq!(result_while_pending(&state, "pin123456", &packet("123456", None)), Some(true));
     assert_eq!(result_while_pending(&state, "pin654321", &packet("654321", None)), None);
     // The order does not matter.
     state.answers.push((packet("123456", None), Answer::Remote(RemoteReply::Accepted)));
-    assert_eq!(result_while_pending(&state, "pin123456", &of_serial("123456")), Some(true));
+    assert_eq!(result_while_pending(&state, "pin123456", &serial_query("123456")), Some(true));
     login(&mut state, "pin123456", true);
 }
 
@@ -400,7 +400,7 @@ fn a_password_that_is_not_sealed_yet_works_and_can_be_sealed() {
     request.remote.server = some(url);
     enroll(&mut state, &request);
     assert_eq!(state.token("A").info.get("remote.server"), Some(&InfoValue::Text(url.into())));
-    let mut question = of_serial("123456");
+    let mut question = serial_query("123456");
     let Question::ForwardLogin { servers, .. } = &mut question else { panic!() };
     *servers = vec![RemoteServer::Http { url: format!("{url}/validate/check_s"), verify_tls: true }];
     mock_reply(&mut state, question, ACCEPTED);

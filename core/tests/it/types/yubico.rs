@@ -6,14 +6,14 @@ use tessera_core::facts::{Answer, Question};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{login, of_type, refused};
+use super::{enroll_err, init_for, login};
 use crate::state::TestState;
 use crate::tokens::{RFC_SEED, enroll, init};
 
 const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
 
 fn yubico(id: Option<&str>) -> Init {
-    Init { seed: SeedSource::default(), yubico_id: id.map(str::to_owned), ..of_type("yubico", "") }
+    Init { seed: SeedSource::default(), yubico_id: id.map(str::to_owned), ..init_for("yubico", "") }
 }
 
 fn question(otp: &str) -> Question {
@@ -129,9 +129,9 @@ fn token_is_skipped_without_a_server_or_configuration() {
 
 #[test]
 fn identity_is_required() {
-    assert_eq!(refused(&yubico(None)), Refusal::MissingParameter("yubico.tokenid"));
+    assert_eq!(enroll_err(&yubico(None)), Refusal::MissingParameter("yubico.tokenid"));
     for id in ["", "vvincredibl"] {
-        assert!(matches!(refused(&yubico(Some(id))), Refusal::InvalidParameter { .. }), "{id:?}");
+        assert!(matches!(enroll_err(&yubico(Some(id))), Refusal::InvalidParameter { .. }), "{id:?}");
     }
 }
 

@@ -1,13 +1,13 @@
 //! Yubikeys in AES mode and in HOTP mode. The AES values are modhex; `openssl enc -d -aes-128-ecb -nopad` decrypts them
 //! to the private identity, the counter and the rest of the block.
 
-use tessera_core::decide::tokens::find::SerialByOtp;
+use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{assert_locks, login, of_type, refused};
+use super::{assert_locks, enroll_err, init_for, login};
 use crate::state::TestState;
 use crate::tokens::{RFC_OTPS, RFC_SEED, enroll, init, resync_request, with_token};
 
@@ -22,7 +22,7 @@ const BROKEN: &str = "fcniufvgvjturjgvinhebbvvvvvvvvvv";
 
 fn state(public_uid: Option<&str>) -> TestState {
     let mut state = TestState::with_users();
-    let request = Init { public_uid: public_uid.map(str::to_owned), ..of_type("yubikey", KEY) };
+    let request = Init { public_uid: public_uid.map(str::to_owned), ..init_for("yubikey", KEY) };
     let enrolled = enroll(&mut state, &request);
     assert_eq!(enrolled.seed_text.unwrap().expose(), KEY);
     assert_eq!(state.token("A").token_type, TokenType::Yubikey);
@@ -83,7 +83,7 @@ fn any_prefix_is_accepted_without_a_public_id() {
 #[test]
 fn a_key_without_public_identity_types_32_characters() {
     let mut state = state(Some(PREFIX));
-    enroll(&mut state, &Init { public_uid: Some(String::new()), ..of_type("yubikey", KEY) });
+    enroll(&mut state, &Init { public_uid: Some(String::new()), ..init_for("yubikey", KEY) });
     assert_eq!(state.token("A").digits, 32);
     let found = state.run(&SerialByOtp { otp: Some(AT_256.into()), ..SerialByOtp::default() }).unwrap();
     assert_eq!(found.unwrap().serial, "A".into());
@@ -105,7 +105,7 @@ fn private_id_is_stored_only_after_a_successful_login() {
     });
     login(&mut state, &submitted(AT_257), false);
     // Re-enrolling clears the private id, because the key may have changed.
-    enroll(&mut state, &of_type("yubikey", KEY));
+    enroll(&mut state, &init_for("yubikey", KEY));
     assert_eq!(state.usage("A").info.get("yubikey.tokenid"), None);
     login(&mut state, &submitted(AT_257), true);
 }
@@ -132,25 +132,29 @@ fn resync_needs_consecutive_otps_not_below_the_counter() {
 #[test]
 fn key_and_identity_are_checked() {
     let seed = |given: Option<&str>, generate| SeedSource { provided: given.map(SecretText::from), generate };
-    let with = |seed| Init { seed, ..of_type("yubikey", KEY) };
-    assert_eq!(refused(&with(seed(None, false))), Refusal::MissingParameter("otpkey"));
-    assert_eq!(refused(&with(seed(Some(KEY), true))), Refusal::SeedGivenAndGenerated);
+    let with = |seed| Init { seed, ..init_for("yubikey", KEY) };
+    assert_eq!(enroll_err(&with(seed(None, false))), Refusal::MissingParameter("otpkey"));
+    assert_eq!(enroll_err(&with(seed(Some(KEY), true))), Refusal::SeedGivenAndGenerated);
     for key in ["00", &KEY[1..], &format!("{KEY}00")] {
-        assert!(matches!(refused(&with(seed(Some(key), false))), Refusal::InvalidParameter { .. }), "{key}");
+        assert!(
+            matches!(enroll_err(&with(seed(Some(key), false))), Refusal::InvalidParameter { .. }),
+            "{key}"
+        );
     }
     let long = "c".repeat(33);
     for uid in ["abc", long.as_str(), "ecebeeejedecebe\u{fc}"] {
-        let request = Init { public_uid: Some(uid.to_owned()), ..of_type("yubikey", KEY) };
-        assert!(matches!(refused(&request), Refusal::InvalidParameter { .. }), "{uid}");
+        let request = Init { public_uid: Some(uid.to_owned()), ..init_for("yubikey", KEY) };
+        assert!(matches!(enroll_err(&request), Refusal::InvalidParameter { .. }), "{uid}");
     }
     for chars in [31, 65] {
-        let request = Init { otplen: Some(chars), ..of_type("yubikey", KEY) };
-        assert!(matches!(refused(&request), Refusal::InvalidParameter { .. }), "{chars}");
+        let request = Init { otplen: Some(chars), ..init_for("yubikey", KEY) };
+        assert!(matches!(enroll_err(&request), Refusal::InvalidParameter { .. }), "{chars}");
     }
     let mut state = TestState::with_users();
     let enrolled = enroll(&mut state, &with(seed(None, true)));
     assert_eq!(enrolled.seed_text.unwrap().expose().len(), 32);
-    let shorter = Init { public_uid: Some("CCCCCC".to_owned()), otplen: Some(64), ..of_type("yubikey", KEY) };
+    let shorter =
+        Init { public_uid: Some("CCCCCC".to_owned()), otplen: Some(64), ..init_for("yubikey", KEY) };
     enroll(&mut state, &shorter);
     assert_eq!(state.token("A").digits, 38, "the public id determines the length");
 }

@@ -168,12 +168,12 @@ fn replacement_swaps_voters_in_one_step() {
 fn wiped_machine_rejoins_after_old_id_is_removed() {
     let same_address =
         |case: Case| case.replaces(4, 3).change(4, |new| new.raft_addr = address(3).raft_addr.into());
-    let emptied = || same_address(case(&[1, 2, 3], &[]).dead(3, 5).recorded(4));
-    emptied().check(Some(Step::Retire(3)));
-    emptied().retired(3).check(Some(Step::Remove(3)));
+    let wiped_case = || same_address(case(&[1, 2, 3], &[]).dead(3, 5).recorded(4));
+    wiped_case().check(Some(Step::Retire(3)));
+    wiped_case().retired(3).check(Some(Step::Remove(3)));
     // Without a quorum, the replacement has to wait.
-    emptied().dead(2, 1).check(None);
-    let mut gone = emptied().retired(3);
+    wiped_case().dead(2, 1).check(None);
+    let mut gone = wiped_case().retired(3);
     gone.view.voters.remove(&3);
     gone.view.members.remove(&3);
     let moved = Member { raft_addr: address(3).raft_addr, api_url: address(4).api_url };

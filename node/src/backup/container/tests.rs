@@ -51,7 +51,7 @@ fn reads_independently_generated_files() {
 
 #[test]
 fn round_trips_any_length() {
-    let chunk = usize::try_from(CHUNK).unwrap();
+    let chunk = usize::try_from(CHUNK_LEN).unwrap();
     for length in [0, 1, chunk - 1, chunk, chunk + 1, 2 * chunk, 3 * chunk + 5] {
         let content: Vec<u8> = (0..length).map(|at| u8::try_from(at % 251).unwrap()).collect();
         let file = encrypt(&content, &key(9));

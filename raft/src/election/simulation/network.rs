@@ -15,9 +15,9 @@ use tokio::time::sleep;
 use tonic::Status;
 
 use crate::election::{ElectionTimers, would_vote};
-use crate::health::Health;
-use crate::lock::locked;
 use crate::log_store::LogReader;
+use crate::mutex::locked;
+use crate::readiness::Health;
 use crate::transport::client::VoteTransport;
 use crate::transport::withhold_membership;
 use crate::type_config::{LogId, Member, NodeId, TypeConfig, Vote};
@@ -44,7 +44,7 @@ impl Network {
     }
 
     /// Returns a random duration, using a linear congruential generator with Knuth's constants.
-    pub(super) fn millis(&self, range: Range<u64>) -> Duration {
+    pub(super) fn random_delay(&self, range: Range<u64>) -> Duration {
         let mut state = locked(&self.random);
         *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         Duration::from_millis(range.start + (*state >> 32) % (range.end - range.start))
@@ -58,7 +58,7 @@ impl Network {
         locked(&self.nodes).remove(&id)
     }
 
-    pub(super) fn running(&self, id: NodeId) -> Option<RunningNode> {
+    pub(super) fn running_node(&self, id: NodeId) -> Option<RunningNode> {
         locked(&self.nodes).get(&id).cloned()
     }
 
@@ -67,9 +67,9 @@ impl Network {
     }
 
     /// Cuts both directions between `group` and the rest of `all`.
-    pub(super) fn partition(&self, some: &BTreeSet<NodeId>, all: &[NodeId]) {
-        for other in all.iter().filter(|id| !some.contains(id)) {
-            locked(&self.cuts).extend(some.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
+    pub(super) fn partition(&self, group: &BTreeSet<NodeId>, all: &[NodeId]) {
+        for other in all.iter().filter(|id| !group.contains(id)) {
+            locked(&self.cuts).extend(group.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
         }
     }
 
@@ -79,9 +79,9 @@ impl Network {
 
     /// Delivers one message and returns the receiving node.
     async fn deliver(&self, from: NodeId, to: NodeId) -> Result<RunningNode, Status> {
-        sleep(self.millis(DELAY_MS)).await;
-        let is_open = !locked(&self.cuts).contains(&(from, to)) && self.running(from).is_some();
-        self.running(to).filter(|_| is_open).ok_or_else(|| Status::unavailable("message dropped"))
+        sleep(self.random_delay(DELAY_MS)).await;
+        let is_open = !locked(&self.cuts).contains(&(from, to)) && self.running_node(from).is_some();
+        self.running_node(to).filter(|_| is_open).ok_or_else(|| Status::unavailable("message dropped"))
     }
 }
 
@@ -104,7 +104,7 @@ impl Endpoint {
         rpc: AppendEntriesRequest<TypeConfig>,
     ) -> Result<AppendEntriesResponse<NodeId>, Status> {
         let member = self.network.deliver(self.node, self.target).await?;
-        let reply = member.raft.append_entries(rpc).await.map_err(|error| stopped(&error))?;
+        let reply = member.raft.append_entries(rpc).await.map_err(|error| stopped_status(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
             member.timers.record_leader_contact();
         }
@@ -112,7 +112,7 @@ impl Endpoint {
     }
 }
 
-fn stopped(error: &RaftError<NodeId>) -> Status {
+fn stopped_status(error: &RaftError<NodeId>) -> Status {
     Status::unavailable(error.to_string())
 }
 
@@ -130,7 +130,7 @@ impl VoteTransport for Endpoint {
         request: &VoteRequest<NodeId>,
     ) -> Result<VoteResponse<NodeId>, Status> {
         let voter = self.network.deliver(self.node, target).await?;
-        let reply = voter.raft.vote(request.clone()).await.map_err(|error| stopped(&error))?;
+        let reply = voter.raft.vote(request.clone()).await.map_err(|error| stopped_status(&error))?;
         if reply.vote_granted {
             voter.timers.record_vote();
         }
@@ -158,7 +158,7 @@ impl RaftNetwork<TypeConfig> for Endpoint {
             return Ok(AppendEntriesResponse::HigherVote(later));
         }
         let partial = withhold_membership(&self.log, self.target, &mut rpc);
-        let reply = self.append(rpc).await.map_err(|lost| Unreachable::new(&lost))?;
+        let reply = self.append(rpc).await.map_err(|error| Unreachable::new(&error))?;
         Ok(partial.filter(|_| reply == AppendEntriesResponse::Success).unwrap_or(reply))
     }
 
@@ -167,7 +167,9 @@ impl RaftNetwork<TypeConfig> for Endpoint {
         rpc: VoteRequest<NodeId>,
         _: RPCOption,
     ) -> Result<VoteResponse<NodeId>, RpcError> {
-        Ok(VoteTransport::vote(self, self.target, "", &rpc).await.map_err(|lost| Unreachable::new(&lost))?)
+        Ok(VoteTransport::vote(self, self.target, "", &rpc)
+            .await
+            .map_err(|error| Unreachable::new(&error))?)
     }
 
     async fn full_snapshot(

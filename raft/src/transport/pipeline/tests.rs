@@ -27,7 +27,7 @@ fn notice(previous: u64, committed: u64) -> proto::AppendRequest {
 /// A pipeline with the member's end of its stream.
 struct Fixture {
     pipeline: Pipeline,
-    all: Pipelines,
+    pipelines: Pipelines,
     sent: mpsc::UnboundedReceiver<proto::AppendRequest>,
     replies: mpsc::UnboundedSender<Result<proto::AppendReply, Status>>,
 }
@@ -35,16 +35,16 @@ struct Fixture {
 impl Fixture {
     /// Creates a pipeline to a follower that has just accepted entry 7.
     fn new() -> Self {
-        let (replies, answered) = mpsc::unbounded_channel();
+        let (replies, receiver) = mpsc::unbounded_channel();
         let mut sent = None;
         let open = |requests: Requests| {
             sent = Some(requests.into_inner());
-            UnboundedReceiverStream::new(answered)
+            UnboundedReceiverStream::new(receiver)
         };
         let pipeline = Pipeline::start(None, SentRequest::now(&request(6, 1, 0)), open, |_, _| ());
-        let all = Pipelines::default();
-        all.add(2, &pipeline);
-        Self { pipeline, all, sent: sent.unwrap(), replies }
+        let pipelines = Pipelines::default();
+        pipelines.add(2, &pipeline);
+        Self { pipeline, pipelines, sent: sent.unwrap(), replies }
     }
 
     async fn reply(&self, result: append_reply::Result) {
@@ -57,7 +57,7 @@ impl Fixture {
     }
 
     fn send_ahead(&self, request: &proto::AppendRequest) {
-        self.all.send_ahead(request, |_, request| request);
+        self.pipelines.send_ahead(request, |_, request| request);
     }
 
     fn append(&mut self, request: proto::AppendRequest) -> Outcome {

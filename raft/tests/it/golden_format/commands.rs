@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tessera_core::audit::seal::SealV1;
+use tessera_core::audit::signature::SealV1;
 use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};

@@ -4,12 +4,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Flag, SERIAL, TRANSACTION, USER, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Flag, SERIAL, TRANSACTION, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
-use tessera_core::decide::tokens::challenges::{ChallengeView, CheckStatus, TokenChallenges};
+use tessera_core::decide::tokens::list_challenges::{ChallengeView, CheckStatus, TokenChallenges};
 
-use super::show::{Cell, token_members};
+use super::show::{Cell, token_fields};
 
 #[derive(Serialize, JsonSchema)]
 struct Values {
@@ -69,7 +69,7 @@ pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
         include_closed: params.is_set("open"),
     };
     let found = call.run(request).await.map_err(Failure::with_id_0)?;
-    let members = found.into_iter().map(|one| (one.token.serial.to_string(), status(one)));
+    let members = found.into_iter().map(|entry| (entry.token.serial.to_string(), status(entry)));
     Ok(reply::value(Values { values: Members(members.collect()) }))
 }
 
@@ -80,7 +80,7 @@ fn status(entry: TokenChallenges) -> Status {
         tokeninfo: TokenInfo {
             token_type: entry.token.token_type,
             info: entry.token.info.object(),
-            token: Members(token_members(entry.token)),
+            token: Members(token_fields(entry.token)),
         },
     }
 }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, USER, value};
+use tessera_api_http::endpoint_doc::{Doc, USER, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::revocation::user::{EndSessions, SignOutSummary};

@@ -3,12 +3,12 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     Doc, ONE_SERIAL, OneOf, Secret, Text, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::tokens::find::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};
+use tessera_core::decide::tokens::find_by_otp::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};
 use tessera_core::decision::Refusal;
 use tessera_core::serial::{CheckSerialFree, SerialProposal};
 use tessera_core::time::UnixMillis;

@@ -5,7 +5,7 @@
 use data_encoding::BASE64;
 use http::header::{AUTHORIZATION, HeaderMap, HeaderValue, WWW_AUTHENTICATE};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, value_with};
+use tessera_api_http::endpoint_doc::{Doc, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Message, Reply};
 use zeroize::Zeroizing;
@@ -21,8 +21,8 @@ pub(crate) const GETSESSION: Doc = Doc::new(
 
 pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("admin/login");
-    let sent = basic_credentials(&call.headers).unwrap_or_default();
-    let admitted = match str::from_utf8(&sent).ok().and_then(|text| text.split_once(':')) {
+    let credentials = basic_credentials(&call.headers).unwrap_or_default();
+    let admitted = match str::from_utf8(&credentials).ok().and_then(|text| text.split_once(':')) {
         Some((login, password)) => sign_in(&call, login, password.into(), None).await?,
         None => Err(Rejection {
             message: "HTTP Basic authentication is required: linotpadm.py --authtype=Basic",
@@ -32,7 +32,7 @@ pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let challenge = HeaderValue::from_static("Basic realm=\"LinOTP2 admin area\"");
     Ok(match admitted {
         Ok(admitted) => start_session(&call, &admitted, true),
-        Err(why) => login_rejected(why).header(WWW_AUTHENTICATE, challenge),
+        Err(rejection) => login_rejected(rejection).header(WWW_AUTHENTICATE, challenge),
     })
 }
 

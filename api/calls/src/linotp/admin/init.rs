@@ -3,14 +3,14 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, Flag, Number, ONE_SERIAL, OneOf, Param, QR, Secret, Text, USER, optional,
     required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, QrFormat, Reply, URL_WIDTH, image_tag, qr_reply, svg_uri};
-use tessera_api_ops::enroll::{detail_pairs, read};
+use tessera_api_http::reply::{self, Members, QR_WIDTH, QrFormat, Reply, image_tag, qr_reply, svg_uri};
+use tessera_api_ops::enroll_params::{detail_pairs, read};
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decision::Refusal;
@@ -40,7 +40,7 @@ struct Detail<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     googleurl: Option<&'a QrImage>,
     #[serde(flatten)]
-    of_type: Members<Member<'a>>,
+    type_fields: Members<Member<'a>>,
 }
 
 /// A field specific to the token type.
@@ -85,7 +85,7 @@ const SEED: &[Param] = &[
     optional("timeShift", Text, "token clock offset in seconds"),
 ];
 /// Parameters specific to a token type.
-const BY_TYPE: &[Param] = &[
+const TYPE_PARAMS: &[Param] = &[
     optional("onetime", Text, "`pw` and `spass`: if present, valid for a single login"),
     optional("otppin", Secret, "`motp`: the PIN typed into the device"),
     optional("ocrapin", Secret, "`ocra2`: the PIN typed into the device"),
@@ -132,7 +132,7 @@ pub(crate) const INIT: Doc = Doc::new(
     &[value_with::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
 )
 .notes("If the serial number exists, that token is reinitialised. Its type must match.")
-.takes(&[COMMON, USER, SEED, BY_TYPE, UPSTREAM, QR]);
+.takes(&[COMMON, USER, SEED, TYPE_PARAMS, UPSTREAM, QR]);
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&mut call)?;
@@ -158,7 +158,7 @@ impl ReplyFormat {
     }
 
     pub(crate) fn reply(&self, enrolled: &EnrolledToken) -> Reply {
-        match (self.qr, url_of(enrolled)) {
+        match (self.qr, qr_url(enrolled)) {
             (Some(form), Some(url)) => {
                 qr_reply(form, url.expose(), self.width, self.alt.as_deref(), &detail_pairs(enrolled))
             }
@@ -184,14 +184,14 @@ pub(crate) fn json(enrolled: &EnrolledToken) -> Reply {
         otpkey: enrolled.seed_text.as_ref().map(seed),
         enrollment_url: url.as_ref(),
         googleurl: url.as_ref(),
-        of_type: Members(
-            enrolled.detail.iter().map(|(name, shown)| ((*name).to_owned(), member(shown))).collect(),
+        type_fields: Members(
+            enrolled.detail.iter().map(|(name, value)| ((*name).to_owned(), detail_field(value))).collect(),
         ),
     };
     reply::success(true, 1, Some(detail))
 }
 
-fn member(detail: &EnrollmentDetail) -> Member<'_> {
+fn detail_field(detail: &EnrollmentDetail) -> Member<'_> {
     match detail {
         EnrollmentDetail::Text(text) => Member::Text(text.expose()),
         // Only `ocra2` rollouts return this.
@@ -200,7 +200,7 @@ fn member(detail: &EnrollmentDetail) -> Member<'_> {
             order: *order,
             description,
             value: text,
-            img: image_tag(text, Some(URL_WIDTH), None),
+            img: image_tag(text, Some(QR_WIDTH), None),
             svg: svg_uri(text),
         }),
         EnrollmentDetail::Json(text) => Member::Json(serde_json::from_str(text).unwrap_or_default()),
@@ -208,13 +208,13 @@ fn member(detail: &EnrollmentDetail) -> Member<'_> {
 }
 
 fn qr_image(description: &'static str, url: &SecretText) -> QrImage {
-    let img = image_tag(url.expose(), Some(URL_WIDTH), None);
+    let img = image_tag(url.expose(), Some(QR_WIDTH), None);
     QrImage { order: "0", description, value: url.expose().to_owned(), img, svg: svg_uri(url.expose()) }
 }
 
 /// Returns the URL to encode in a `qr` reply.
-pub(crate) fn url_of(enrolled: &EnrolledToken) -> Option<&SecretText> {
-    let code = enrolled.detail.iter().find_map(|(name, shown)| match shown {
+pub(crate) fn qr_url(enrolled: &EnrolledToken) -> Option<&SecretText> {
+    let code = enrolled.detail.iter().find_map(|(name, value)| match value {
         EnrollmentDetail::Code(url) => Some(url),
         EnrollmentDetail::Text(url) => Some(url).filter(|_| *name == "pairing_url"),
         EnrollmentDetail::Json(_) | EnrollmentDetail::Pairing(..) => None,
@@ -238,7 +238,7 @@ fn seed(text: &SecretText) -> QrImage {
 mod tests {
     use serde_json::Value;
     use tessera_api_http::params::{BodyKind, decode};
-    use tessera_api_ops::enroll::parse_genkey;
+    use tessera_api_ops::enroll_params::parse_genkey;
     use tessera_core::user::Serial;
 
     use super::*;

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Flag, OneOf, USER, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::enroll;
+use tessera_api_ops::enroll_params;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::tokens::invite::Invite;
 
@@ -31,8 +31,10 @@ pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-ti
     .extra_params("same parameters as `/admin/init`; serial and seed are always generated");
 
 pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
-    let request =
-        Invite { token: enroll::read(&mut call)?, send_email: call.params.flag("send")?.unwrap_or(true) };
+    let request = Invite {
+        token: enroll_params::read(&mut call)?,
+        send_email: call.params.flag("send")?.unwrap_or(true),
+    };
     let invitation = call.run(request).await?;
     let (serial, link) = (invitation.serial.as_str(), invitation.link.expose());
     Ok(reply::value(Invited {

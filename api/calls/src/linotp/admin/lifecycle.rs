@@ -1,12 +1,12 @@
 //! Token lifecycle: `remove`, `enable`, `disable`, `assign`, `unassign`, `reset`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     Content, Doc, List, ONE_SERIAL, Param, SERIAL, Secret, USER, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
-use tessera_core::decide::rights::selection::{ChangeCount, NoMatch};
+use tessera_core::decide::rights::token_selection::{ChangeCount, NoMatch};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 
 /// Replies with the token count, plus a reason if it is 0.

@@ -4,7 +4,9 @@
 //! `owners`, `encoding` and `report=lines`, which streams one JSON object per batch instead of returning XML.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, File, Flag, OneOf, Secret, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{
+    Content, Doc, File, Flag, OneOf, Secret, Text, optional, required, value,
+};
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
@@ -12,7 +14,7 @@ use tessera_api_ops::token_import::{
     Import, ImportOptions, ImportReplyFormat, ParsedFile, ReadError, Summary, decode_file, options,
     parse_file, preview, stream_progress,
 };
-use tessera_core::decide::rejected::RejectedRequest;
+use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::import::ImportError;
 use tessera_core::import::format::Format;
@@ -65,26 +67,26 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
         Err(ReadError::Formatted(problem)) => return refuse(&call, &form, problem).await,
     };
     let (strict, dry_run) = (call.params.flag("strict")?.unwrap_or(true), call.params.is_set("dryrun"));
-    let opened = match parse_file(&call.shared.node, options, text).await {
-        Ok(opened) => opened,
+    let parsed_file = match parse_file(&call.shared.node, options, text).await {
+        Ok(parsed_file) => parsed_file,
         Err(problem) => return refuse(&call, &form, problem.to_string()).await,
     };
-    if strict && let Some(problem) = first_problem(&call, &opened.job, &opened.failed).await? {
+    if strict && let Some(problem) = first_row_error(&call, &parsed_file.job, &parsed_file.failed).await? {
         return refuse(&call, &form, problem).await;
     }
     if matches!(form, ImportReplyFormat::Lines) {
-        return Ok(stream_progress(&call, opened, dry_run, permit));
+        return Ok(stream_progress(&call, parsed_file, dry_run, permit));
     }
-    let ParsedFile { job, failed, .. } = opened;
+    let ParsedFile { job, failed, .. } = parsed_file;
     let first = if dry_run { preview::first_rows(&job.rows) } else { Vec::new() };
     let mut summary = Summary { preview: first, failed, ..Summary::default() };
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
     // Spawn a task so that the import continues if the client disconnects.
-    let running = tokio::spawn(async move {
+    let task = tokio::spawn(async move {
         let end = import.run(&mut |reports| summary.add(reports)).await;
         (summary, end)
     });
-    let Ok((summary, end)) = running.await else { return Ok(Reply::unavailable()) };
+    let Ok((summary, end)) = task.await else { return Ok(Reply::unavailable()) };
     match end {
         Ok(()) => Ok(summary.reply(&form, dry_run)),
         Err(ImportJobError::Refused(refusal)) => refuse(&call, &form, refusal_message(refusal)?).await,
@@ -93,7 +95,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
 }
 
 /// Returns the error for the first row that cannot be imported.
-async fn first_problem(
+async fn first_row_error(
     call: &Call,
     job: &ImportJob,
     failed: &[ImportError],
@@ -133,13 +135,13 @@ fn file(params: &mut Params) -> Result<(Vec<u8>, ImportReplyFormat), Refusal> {
         Some((name, content)) => (content, ImportReplyFormat::Xml(name)),
         None => match params.take_secret("file") {
             Some(text) => (text.expose().as_bytes().to_vec(), ImportReplyFormat::Json),
-            None => return Err(nothing_to_load()),
+            None => return Err(empty_file_error()),
         },
     };
     Ok((content, if lines { ImportReplyFormat::Lines } else { form }))
 }
 
-fn nothing_to_load() -> Refusal {
+fn empty_file_error() -> Refusal {
     Refusal::Other("Error loading tokens. File or Type empty!".to_owned())
 }
 
@@ -148,7 +150,7 @@ fn read(
     content: Vec<u8>,
     form: &ImportReplyFormat,
 ) -> Result<(ImportOptions, SecretText), ReadError> {
-    let kind = params.non_empty("type").ok_or_else(|| ReadError::Json(nothing_to_load()))?.to_owned();
+    let kind = params.non_empty("type").ok_or_else(|| ReadError::Json(empty_file_error()))?.to_owned();
     let format = Format::find(&kind).ok_or_else(|| {
         let known = Format::ALL.map(Format::name).join(", ");
         ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {known}"))
@@ -157,9 +159,9 @@ fn read(
     if content.is_empty() {
         return Err(match form {
             ImportReplyFormat::Xml(_) | ImportReplyFormat::Lines => {
-                ReadError::Formatted(nothing_to_load().to_string())
+                ReadError::Formatted(empty_file_error().to_string())
             }
-            ImportReplyFormat::Json => ReadError::Json(nothing_to_load()),
+            ImportReplyFormat::Json => ReadError::Json(empty_file_error()),
         });
     }
     Ok((options, decode_file(params, content)?))

@@ -5,11 +5,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Secret, Text, optional, required, value_with};
+use tessera_api_http::endpoint_doc::{Doc, Secret, Text, optional, required, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
 use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin};
-use tessera_core::decide::login::second_factor::{SecondFactor, SecondFactorResult};
+use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
 use tessera_core::secret::SecretText;
 
 pub(crate) const LOGIN: Doc =
@@ -72,8 +72,8 @@ const BAD_CREDENTIALS: Rejection =
 const NEEDS_OTP: Rejection =
     Rejection { message: "The OTP of your token is needed, too: parameter otp", reason: "otp_required" };
 
-pub(super) fn login_rejected(why: Rejection) -> Reply {
-    reply::success(false, 1, Some(why)).status(StatusCode::UNAUTHORIZED).outcome(ReplyOutcome::Rejected)
+pub(super) fn login_rejected(rejection: Rejection) -> Reply {
+    reply::success(false, 1, Some(rejection)).status(StatusCode::UNAUTHORIZED).outcome(ReplyOutcome::Rejected)
 }
 
 pub(super) fn start_session(call: &Call, admitted: &AuthenticatedAdmin, is_legacy: bool) -> Reply {

@@ -3,7 +3,7 @@
 use tessera_api_http::auth::cookie;
 use tessera_api_http::auth::session::Session;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, value_with};
+use tessera_api_http::endpoint_doc::{Doc, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply};
 use tessera_core::decide::admins::session::RevokeSession;

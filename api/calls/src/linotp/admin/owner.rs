@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, List, ONE_SERIAL, required, value};
+use tessera_api_http::endpoint_doc::{Doc, List, ONE_SERIAL, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::tokens::owner::TokenOwner;
+use tessera_core::decide::tokens::get_owner::TokenOwner;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 
 pub(crate) const GET_TOKEN_OWNER: Doc =

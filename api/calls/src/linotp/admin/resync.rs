@@ -1,7 +1,7 @@
 //! `POST /admin/resync`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, SERIAL, Secret, Text, USER, optional, required, value};
+use tessera_api_http::endpoint_doc::{Doc, SERIAL, Secret, Text, USER, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Reply};

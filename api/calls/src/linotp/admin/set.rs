@@ -1,14 +1,14 @@
 //! `POST /admin/set` and `/admin/setPin`. Parameter names are case-insensitive.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     Doc, Number, ONE_SERIAL, OneOf, Param, SERIAL, Secret, Text, USER, optional, value,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::tokens::lifecycle::SetPin;
-use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decision::Refusal;
 use tessera_core::token::init::CardPins;
 
@@ -75,10 +75,10 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
         user: call.params.take_secret("userpin"),
         security_officer: call.params.take_secret("sopin"),
     };
-    let given = [("set userpin", pins.user.is_some()), ("set sopin", pins.security_officer.is_some())];
+    let pins_set = [("set userpin", pins.user.is_some()), ("set sopin", pins.security_officer.is_some())];
     let request = SetPin { serial: call.params.owned("serial"), pins };
     call.run(request).await.map_err(Failure::with_id_0)?;
-    let set = given.into_iter().filter(|(_, is_given)| *is_given).map(|(name, _)| (name.to_owned(), 1));
+    let set = pins_set.into_iter().filter(|(_, is_given)| *is_given).map(|(name, _)| (name.to_owned(), 1));
     Ok(reply::value(Members(set.collect())))
 }
 

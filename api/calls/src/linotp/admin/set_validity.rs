@@ -1,7 +1,7 @@
 //! `POST /admin/setValidity`. Parameter names are case-insensitive.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, List, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{Doc, List, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::set_validity::SetValidity;

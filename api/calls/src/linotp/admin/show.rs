@@ -6,7 +6,7 @@ use std::io;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Number, OneOf, Text, USER, optional, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::date::http_date;
@@ -127,7 +127,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let csv = call.params.text("outform") == Some("csv");
     let structured = call.params.text("tokeninfo_format") == Some("json");
     let page = list_tokens(&call, read(&call)).await?;
-    Ok(if csv { table(page) } else { listing(page, structured) })
+    Ok(if csv { csv_reply(page) } else { json_reply(page, structured) })
 }
 
 fn read(call: &Call) -> ShowTokens {
@@ -151,16 +151,16 @@ fn user_fields(params: &Params) -> Vec<String> {
     fields.filter(|field| !field.is_empty()).map(str::to_owned).collect()
 }
 
-fn listing(page: TokenPage<TokenRows>, structured: bool) -> Reply {
+fn json_reply(page: TokenPage<TokenRows>, structured: bool) -> Reply {
     let resultset =
         ResultSet { pages: page.pages, pagesize: page.page_size, tokens: page.tokens, page: page.page };
-    let is_long = page.rows.is_long;
-    let data = page.rows.each(move |row| Members(json_fields(row, structured)));
+    let is_long = page.rows.should_stream;
+    let data = page.rows.map_lazily(move |row| Members(json_fields(row, structured)));
     reply::list(is_long, Listing { data, resultset })
 }
 
-fn table(page: TokenPage<TokenRows>) -> Reply {
-    let is_long = page.rows.is_long;
+fn csv_reply(page: TokenPage<TokenRows>) -> Reply {
+    let is_long = page.rows.should_stream;
     let rows = page.rows.map(|row| Ok::<_, io::Error>(text_fields(row?)));
     token_table(is_long, rows)
 }
@@ -177,13 +177,13 @@ fn json_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
 /// Builds a token record in the legacy format, including the owner.
 fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     let user = std::mem::take(&mut row.user);
-    let mut members = members(row, structured);
-    let named = [
+    let mut members = base_fields(row, structured);
+    let fields = [
         ("User.username", user.username),
         ("User.userid", user.user_id),
         ("User.description", user.description),
     ];
-    members.extend(named.map(|(name, value)| (name.to_owned(), Cell::Text(value))));
+    members.extend(fields.map(|(name, value)| (name.to_owned(), Cell::Text(value))));
     for (field, value) in user.fields {
         let name = format!("User.{field}");
         if members.iter().all(|(known, _)| *known != name) {
@@ -198,11 +198,11 @@ pub(crate) fn text_fields(row: TokenRow) -> Vec<(String, String)> {
 }
 
 /// Returns the token's fields without the `User.*` attributes.
-pub(crate) fn token_members(row: TokenRow) -> Vec<(String, Cell)> {
-    members(row, false)
+pub(crate) fn token_fields(row: TokenRow) -> Vec<(String, Cell)> {
+    base_fields(row, false)
 }
 
-fn members(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
+fn base_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     let text = Cell::Text;
     let info = if structured { Cell::Object(row.info.object()) } else { text(row.info.text()) };
     let (class, user_id) = match row.owner {
@@ -210,7 +210,7 @@ fn members(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
         None => Default::default(),
     };
     let number = |number: u32| Cell::Number(number.into());
-    let named = [
+    let fields = [
         ("LinOtp.TokenId", Cell::Number(row.id)),
         ("LinOtp.TokenSerialnumber", text(row.serial.to_string())),
         ("LinOtp.TokenType", text(row.token_type.to_owned())),
@@ -231,7 +231,7 @@ fn members(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
         ("LinOtp.LastAuthMatch", text(row.last_match_at.map(http_date).unwrap_or_default())),
         ("LinOtp.RealmNames", Cell::List(row.realms.iter().map(ToString::to_string).collect())),
     ];
-    named.into_iter().map(|(name, cell)| (name.to_owned(), cell)).collect()
+    fields.into_iter().map(|(name, cell)| (name.to_owned(), cell)).collect()
 }
 
 #[cfg(test)]
@@ -294,7 +294,7 @@ mod tests {
 
     #[test]
     fn token_record_matches_linotp() {
-        let reply = listing(page(vec![row()]), false);
+        let reply = json_reply(page(vec![row()]), false);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
         let value = &value["result"]["value"];
         assert_eq!(value["resultset"], json!({"pages": 4, "pagesize": 5, "tokens": 20, "page": 2}));
@@ -311,7 +311,7 @@ mod tests {
                 "User.userid": "1001", "User.description": "", "User.email": "alice@example.com"
             })
         );
-        let reply = listing(page(vec![row()]), true);
+        let reply = json_reply(page(vec![row()]), true);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
         assert_eq!(value["result"]["value"]["data"][0]["LinOtp.TokenInfo"], json!({}));
     }
@@ -319,17 +319,17 @@ mod tests {
     #[test]
     fn lock_expiry_appears_only_in_json_for_locked_tokens() {
         let locked = TokenRow { locked_until: Some(UnixMillis::from_seconds(1_795_293_016)), ..row() };
-        let reply = listing(page(vec![locked.clone(), row()]), false);
+        let reply = json_reply(page(vec![locked.clone(), row()]), false);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
         let rows = &value["result"]["value"]["data"];
         assert_eq!(rows[0]["LinOtp.LockedUntil"], json!("Sat, 21 Nov 2026 20:30:16 GMT"));
         assert_eq!(rows[1].get("LinOtp.LockedUntil"), None);
-        assert_eq!(table(page(vec![locked])).body, table(page(vec![row()])).body);
+        assert_eq!(csv_reply(page(vec![locked])).body, csv_reply(page(vec![row()])).body);
     }
 
     #[test]
     fn csv_matches_linotp() {
-        let reply = table(page(vec![row()]));
+        let reply = csv_reply(page(vec![row()]));
         let text = std::str::from_utf8(&reply.body).unwrap();
         let lines: Vec<&str> = text.lines().collect();
         assert_eq!(lines.len(), 2);
@@ -339,6 +339,6 @@ mod tests {
         assert!(
             lines[1].contains("'True'; 'Sat, 21 Nov 2026 20:30:16 GMT'; ''; ''; '['myrealm']'; 'alice'; ")
         );
-        assert!(table(page(Vec::new())).body.is_empty());
+        assert!(csv_reply(page(Vec::new())).body.is_empty());
     }
 }

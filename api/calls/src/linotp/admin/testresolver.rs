@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Text, required, value};
+use tessera_api_http::endpoint_doc::{Doc, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::resolver::{TestResolver, TestResolverReply};
@@ -16,13 +16,13 @@ pub(crate) const TESTRESOLVER: Doc = Doc::new("Tests a resolver's connection.", 
     .listing();
 
 pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
-    let tested = call.run(TestResolver { name: call.params.owned("name") }).await?;
-    Ok(reply::value(render(tested)))
+    let outcome = call.run(TestResolver { name: call.params.owned("name") }).await?;
+    Ok(reply::value(render(outcome)))
 }
 
 /// LDAP resolvers return the users found; other resolvers return a count.
-fn render(tested: TestResolverReply) -> Value {
-    match (tested.kind, tested.outcome) {
+fn render(outcome: TestResolverReply) -> Value {
+    match (outcome.kind, outcome.outcome) {
         (_, Ok(ResolverTest::Users { uids, size_limit_exceeded, problem })) => {
             let users: Vec<Value> = uids.into_iter().map(|uid| json!({ "userid": uid })).collect();
             let result = if size_limit_exceeded { "success SIZELIMIT_EXCEEDED" } else { "success" };

@@ -1,7 +1,7 @@
 //! `POST /admin/unpair`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, SERIAL, USER, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, SERIAL, USER, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, false_status};
 use tessera_core::decide::tokens::unpair::Unpair;

@@ -1,7 +1,7 @@
 //! `ANY /admin/userlist`: user search.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, PAGE, USER, streamed};
+use tessera_api_http::endpoint_doc::{Doc, PAGE, USER, streamed};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Page, Reply};
 use tessera_core::decide::users::userlist::{ListedUser, UserList};

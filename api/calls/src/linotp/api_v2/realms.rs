@@ -3,14 +3,14 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, PAGE, path_param, streamed, value};
+use tessera_api_http::endpoint_doc::{Doc, PAGE, path_param, streamed, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Page, Reply};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::userlist::UserList;
 
-use super::{FIELDS, User, terms};
+use super::{ATTRIBUTE_FILTER_DOC, User, terms};
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -42,7 +42,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 pub(crate) const USERS: Doc = Doc::new("Searches the users of a realm.", &[streamed::<User>()])
     .notes("`rp` without `page` returns the first page.")
     .takes(&[&[path_param("realm", "name of the realm")], PAGE])
-    .extra_params(FIELDS)
+    .extra_params(ATTRIBUTE_FILTER_DOC)
     .listing();
 
 /// The reply is on a single line, as for `admin/userlist`.

@@ -4,15 +4,15 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, OneOf, Param, optional, path_param, value};
+use tessera_api_http::endpoint_doc::{Doc, OneOf, Param, optional, path_param, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, LazyList, Reply};
-use tessera_api_ops::users::{paginate, sort};
+use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::users::resolver_users::{ListResolvers, ResolverUser, ResolverUsers};
 use tessera_core::decision::Refusal;
 
-use super::{FIELDS, PAGING, Paged, USER_FIELDS, User, paging, terms};
+use super::{ATTRIBUTE_FILTER_DOC, PAGING, Paged, USER_FIELDS, User, paging, terms};
 
 /// Parameters that are not search fields.
 const RESERVED_PARAMS: [&str; 4] = ["page", "pageSize", "sortBy", "sortOrder"];
@@ -49,7 +49,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 const RESOLVER: Param = path_param("resolver", "name of the resolver");
 
-const UNKNOWN: &[(u16, &str)] = &[(404, "The resolver or user was not found.")];
+const NOT_FOUND: &[(u16, &str)] = &[(404, "The resolver or user was not found.")];
 
 pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[value::<Paged<User>>()])
     .takes(&[
@@ -57,8 +57,8 @@ pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[va
         PAGING,
         &[optional("sortBy", OneOf(&USER_FIELDS), "field to sort by (default: `username`)")],
     ])
-    .extra_params(FIELDS)
-    .statuses(UNKNOWN)
+    .extra_params(ATTRIBUTE_FILTER_DOC)
+    .statuses(NOT_FOUND)
     .listing();
 
 /// Maps an unknown user or resolver to 404.
@@ -100,7 +100,7 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const USER: Doc = Doc::new("Shows a user of a resolver.", &[value::<User>()])
     .takes(&[&[RESOLVER, path_param("user", "id of the user in the resolver")]])
-    .statuses(UNKNOWN);
+    .statuses(NOT_FOUND);
 
 pub(crate) async fn user(call: Call) -> Result<Reply, Failure> {
     let request = ResolverUser {

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, OneOf, Text, optional, path_param, value};
+use tessera_api_http::endpoint_doc::{Doc, OneOf, Text, optional, path_param, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply};
@@ -13,13 +13,13 @@ use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decision::Refusal;
 use tessera_core::record::InfoValue;
 use tessera_core::time::UnixMillis;
-use tessera_core::validity::parse_validity;
+use tessera_core::validity_date::parse_validity;
 
 use super::{PAGING, Paged, paging};
 use crate::linotp::token_rows::list_tokens;
 
 /// Maps sort fields to their names in the legacy API.
-const SORT: [(&str, &str); 13] = [
+const SORT_FIELDS: [(&str, &str); 13] = [
     ("serial", "TokenSerialnumber"),
     ("id", "TokenId"),
     ("isActive", "Isactive"),
@@ -109,7 +109,7 @@ struct ValidityPeriod {
 }
 
 /// Formats as ISO 8601 with an offset.
-fn iso(at: UnixMillis) -> String {
+fn iso_8601(at: UnixMillis) -> String {
     at.format("%FT%T+00:00")
 }
 
@@ -118,7 +118,7 @@ impl Token {
         let info: Map<String, Value> = row.info.object();
         let info_value = |key: &str| info.get(key).cloned().unwrap_or_default();
         let date = |key: &str| match row.info.0.get(key) {
-            Some(InfoValue::Text(text)) => parse_validity(text).map(iso),
+            Some(InfoValue::Text(text)) => parse_validity(text).map(iso_8601),
             Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
         };
         let owner = row.owner.as_ref().map(|owner| UserInfo {
@@ -136,7 +136,7 @@ impl Token {
             description: row.description,
             serial: row.serial.to_string(),
             token_type: row.token_type.to_lowercase(),
-            creation_date: Some(iso(row.created_at)),
+            creation_date: Some(iso_8601(row.created_at)),
             is_active: row.active,
             realms: row.realms.iter().map(ToString::to_string).collect(),
             token_configuration: TokenConfiguration {
@@ -155,11 +155,11 @@ impl Token {
                 max_login_attempts: info_value("count_auth_max"),
                 successful_login_attempts: info_value("count_auth_success"),
                 max_successful_login_attempts: info_value("count_auth_success_max"),
-                last_successful_login_attempt: row.last_success_at.map(iso),
+                last_successful_login_attempt: row.last_success_at.map(iso_8601),
                 failed_login_attempts: row.fail_count,
                 max_failed_login_attempts: row.fail_count_max,
-                last_authentication_match: row.last_match_at.map(iso),
-                locked_until: row.locked_until.map(iso),
+                last_authentication_match: row.last_match_at.map(iso_8601),
+                locked_until: row.locked_until.map(iso_8601),
             },
             validity_period: ValidityPeriod {
                 validity_start: date("validity_period_start"),
@@ -176,7 +176,8 @@ fn read(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
         return Err(invalid("page", "must be 0 when pageSize is 0"));
     }
     let sort = params.non_empty("sortBy").unwrap_or("serial");
-    let sort_by = SORT.iter().find(|(name, _)| *name == sort).map(|(_, classic)| (*classic).to_owned());
+    let sort_by =
+        SORT_FIELDS.iter().find(|(name, _)| *name == sort).map(|(_, classic)| (*classic).to_owned());
     let show = ShowTokens {
         user: UserParams {
             user: params.text("username").unwrap_or_default().to_owned(),
@@ -232,13 +233,13 @@ pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let (show, page) = read(&call)?;
     let found = list_tokens(&call, show).await?;
-    let is_long = found.rows.is_long;
+    let is_long = found.rows.should_stream;
     let list = Paged {
         page,
         page_size: found.page_size,
         total_pages: found.pages,
         total_records: found.tokens,
-        page_records: found.rows.each(Token::new),
+        page_records: found.rows.map_lazily(Token::new),
     };
     Ok(reply::list(is_long, list))
 }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Flag, Number, Text, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Flag, Number, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{self, Reply, one_line};
@@ -56,7 +56,7 @@ struct Page<'a> {
     page_records: Vec<Record<'a>>,
 }
 
-const PATTERN: &str = "filter on this column; `*` is a wildcard";
+const FILTER_DOC: &str = "filter on this column; `*` is a wildcard";
 
 pub(crate) const AUDITLOG: Doc = Doc::new("Lists the audit log, newest first.", &[value::<Page<'_>>()])
     .takes(&[&[
@@ -64,21 +64,21 @@ pub(crate) const AUDITLOG: Doc = Doc::new("Lists the audit log, newest first.", 
         optional("pageSize", Number, "rows per page (default: 15); 0 for all"),
         optional("sortBy", Text, "column to sort by; `id` if omitted or unknown"),
         optional("sortOrder", Text, "`asc` or `desc` (default: `desc`)"),
-        optional("id", Text, PATTERN),
+        optional("id", Text, FILTER_DOC),
         optional("timestamp", Text, "filter by UTC time, such as `2026-11-21T*`"),
-        optional("action", Text, PATTERN),
-        optional("actionDetail", Text, PATTERN),
+        optional("action", Text, FILTER_DOC),
+        optional("actionDetail", Text, FILTER_DOC),
         optional("success", Flag, "filter by success or failure"),
-        optional("serial", Text, PATTERN),
-        optional("tokenType", Text, PATTERN),
-        optional("user", Text, PATTERN),
-        optional("realm", Text, PATTERN),
-        optional("administrator", Text, PATTERN),
-        optional("info", Text, PATTERN),
-        optional("linotpServer", Text, PATTERN),
-        optional("client", Text, PATTERN),
-        optional("logLevel", Text, PATTERN),
-        optional("clearanceLevel", Text, PATTERN),
+        optional("serial", Text, FILTER_DOC),
+        optional("tokenType", Text, FILTER_DOC),
+        optional("user", Text, FILTER_DOC),
+        optional("realm", Text, FILTER_DOC),
+        optional("administrator", Text, FILTER_DOC),
+        optional("info", Text, FILTER_DOC),
+        optional("linotpServer", Text, FILTER_DOC),
+        optional("client", Text, FILTER_DOC),
+        optional("logLevel", Text, FILTER_DOC),
+        optional("clearanceLevel", Text, FILTER_DOC),
     ]]);
 
 pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
@@ -98,7 +98,7 @@ pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
 }
 
 fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
-    let named =
+    let find_column =
         |name: &str| COLUMNS.iter().find(|(_, _, known)| *known == name).map(|(column, _, _)| *column);
     let mut conditions = Vec::new();
     for (column, _, name) in &COLUMNS {
@@ -113,7 +113,7 @@ fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
     let skip = page.checked_mul(size).ok_or_else(|| invalid("page", "there is no such page"))?;
     Ok(Query {
         conditions,
-        sort: params.non_empty("sortBy").and_then(named).unwrap_or(Column::Number),
+        sort: params.non_empty("sortBy").and_then(find_column).unwrap_or(Column::Number),
         descending: params.text("sortOrder") != Some("asc"),
         skip,
         take: if size == 0 { u64::MAX } else { size },

@@ -8,15 +8,15 @@ use data_encoding::HEXLOWER;
 use http::HeaderValue;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Number, optional};
+use tessera_api_http::endpoint_doc::{Content, Doc, Number, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply, one_line};
-use tessera_core::decide::admins::audit::ViewAudit;
+use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_node::audit::AuditLogReader;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
-const LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
+const NDJSON: HeaderValue = HeaderValue::from_static("application/x-ndjson");
 const CHUNK_ROWS: usize = 1000;
 
 pub(crate) const EXPORT: Doc = Doc::new(
@@ -35,11 +35,11 @@ pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     call.run(ViewAudit::default()).await?;
     let (sender, chunks) = ChunkedBody::channel();
     tokio::spawn(send(audit_log, from, sender).instrument(request_span()));
-    Ok(Reply::streamed(LINES, chunks))
+    Ok(Reply::streamed(NDJSON, chunks))
 }
 
 async fn send(audit_log: AuditLogReader, from: u64, sender: ChunkSender) {
-    let mut before = match audit_log.before(from).await {
+    let mut before = match audit_log.head_before(from).await {
         Ok(before) => before,
         Err(error) => {
             tracing::warn!(error = %error, "failed to export the audit log");

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, value};
+use tessera_api_http::endpoint_doc::{Doc, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::admins::audit::ViewAudit;
+use tessera_core::decide::admins::audit_access::ViewAudit;
 
 #[derive(Serialize, JsonSchema)]
 struct Key {

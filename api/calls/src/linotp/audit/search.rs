@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Flag, Param, Text, bare, optional};
+use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Param, Text, bare, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{Reply, one_line, quoted_cell};
@@ -71,24 +71,24 @@ struct Page {
     total: u64,
 }
 
-const PATTERN: &str = "pattern for this column: `%` matches any string, `_` any character";
+const FILTER_DOC: &str = "pattern for this column: `%` matches any string, `_` any character";
 
 const FILTERS: &[Param] = &[
-    optional("number", Text, PATTERN),
+    optional("number", Text, FILTER_DOC),
     optional("date", Text, "pattern for the time in UTC, as `2026-11-21T20:33:12.620+00:00`"),
-    optional("action", Text, PATTERN),
-    optional("action_detail", Text, PATTERN),
+    optional("action", Text, FILTER_DOC),
+    optional("action_detail", Text, FILTER_DOC),
     optional("success", Text, "`1` or `0`"),
-    optional("serial", Text, PATTERN),
-    optional("tokentype", Text, PATTERN),
-    optional("user", Text, PATTERN),
-    optional("realm", Text, PATTERN),
-    optional("administrator", Text, PATTERN),
-    optional("info", Text, PATTERN),
+    optional("serial", Text, FILTER_DOC),
+    optional("tokentype", Text, FILTER_DOC),
+    optional("user", Text, FILTER_DOC),
+    optional("realm", Text, FILTER_DOC),
+    optional("administrator", Text, FILTER_DOC),
+    optional("info", Text, FILTER_DOC),
     optional("linotp_server", Text, "pattern for the name of the node"),
     optional("client", Text, "pattern for the client's address"),
-    optional("log_level", Text, PATTERN),
-    optional("clearance_level", Text, PATTERN),
+    optional("log_level", Text, FILTER_DOC),
+    optional("clearance_level", Text, FILTER_DOC),
     optional("or", Flag, "match any filter instead of all"),
 ];
 
@@ -97,7 +97,11 @@ pub(crate) const SEARCH: Doc =
         FILTERS,
         filter::PARAMS,
         &[
-            optional("query", Text, "pattern for the column named in `qtype`; the filters above are then ignored"),
+            optional(
+                "query",
+                Text,
+                "pattern for the column named in `qtype`; the filters above are then ignored",
+            ),
             optional("qtype", Text, "column to search, or `extsearch` for `column=pattern;column=pattern`"),
             optional("page", Text, "page number, starting at 1; omit `page` and `rp` for all rows"),
             optional("rp", Text, "rows per page (default: 15)"),
@@ -114,17 +118,17 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
     let criteria = filter::read(&call.params, true)?;
     let query = filter::apply(query, &criteria, &call.shared.node);
     let csv = call.params.text("outform") == Some("csv");
-    let named = call.params.has("headers");
+    let with_names = call.params.has("headers");
     let (audit_log, found, permits) = find(&call, query).await?;
     if !csv {
         let format = RowFormat::json(
             format!("{{\"page\": {page}, \"rows\": ["),
-            if named { |row| json_row(row, true) } else { |row| json_row(row, false) },
+            if with_names { |row| json_row(row, true) } else { |row| json_row(row, false) },
             format!("], \"total\": {}}}", found.total),
         );
         return format.reply(audit_log, found.numbers, permits).await;
     }
-    let prefix = if named { line(&CELLS.map(Value::from)) } else { String::new() };
+    let prefix = if with_names { line(&CELLS.map(Value::from)) } else { String::new() };
     let row = |row: &AuditLogRow| line(&cells(row)).into_bytes();
     let format = RowFormat { content_type: CSV, prefix, separator: "", suffix: "\n".to_owned(), row };
     Ok(format.reply(audit_log, found.numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
@@ -152,15 +156,15 @@ pub(crate) fn read(params: &Params) -> Result<(Query, u64), Refusal> {
 
 fn conditions(params: &Params) -> Result<Vec<Condition>, Refusal> {
     let Some(query) = params.text("query") else {
-        let given = COLUMNS.iter().filter_map(|(column, name, _)| Some((*column, params.non_empty(name)?)));
-        return Ok(given.map(|(column, pattern)| condition(column, pattern)).collect());
+        let filters = COLUMNS.iter().filter_map(|(column, name, _)| Some((*column, params.non_empty(name)?)));
+        return Ok(filters.map(|(column, pattern)| condition(column, pattern)).collect());
     };
     match params.non_empty("qtype") {
         Some(_) if query.is_empty() => Ok(Vec::new()),
         None => Ok(Vec::new()),
         Some("extsearch") => {
             let parts = query.split(';').filter(|part| !part.trim().is_empty());
-            let pairs = parts.map(|part| part.split_once('=').ok_or_else(|| unknown("query", part)));
+            let pairs = parts.map(|part| part.split_once('=').ok_or_else(|| unknown_column("query", part)));
             let parsed = pairs.map(|pair| {
                 let (name, pattern) = pair?;
                 Ok((!pattern.is_empty()).then_some(condition(column("query", name)?, pattern)))
@@ -179,10 +183,10 @@ fn condition(column: Column, pattern: &str) -> Condition {
 fn column(parameter: &str, name: &str) -> Result<Column, Refusal> {
     let name = if name.trim() == "token_type" { "tokentype" } else { name.trim() };
     let known = COLUMNS.iter().find(|(_, known, _)| *known == name);
-    known.map(|(column, _, _)| *column).ok_or_else(|| unknown(parameter, name))
+    known.map(|(column, _, _)| *column).ok_or_else(|| unknown_column(parameter, name))
 }
 
-fn unknown(parameter: &str, name: &str) -> Refusal {
+fn unknown_column(parameter: &str, name: &str) -> Refusal {
     let names: Vec<&str> = COLUMNS.iter().map(|(_, name, _)| *name).collect();
     invalid(parameter, &format!("'{name}' is not one of {}", names.join(", ")))
 }
@@ -209,9 +213,9 @@ fn cells(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<Value> {
     ]
 }
 
-fn json_row(row: &AuditLogRow, named: bool) -> Vec<u8> {
+fn json_row(row: &AuditLogRow, with_names: bool) -> Vec<u8> {
     let reason = row.row.failure_reason().map(FailureReason::code);
-    one_line(&Row { id: row.number, cell: cells(row), data: named.then_some(CELLS), reason })
+    one_line(&Row { id: row.number, cell: cells(row), data: with_names.then_some(CELLS), reason })
 }
 
 /// Formats a CSV line as comma-separated JSON strings and numbers.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Number, ONE_SERIAL, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, Number, ONE_SERIAL, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, escape};
 use tessera_core::decide::tokens::gettoken::{GetOtps, OtpList};
@@ -32,11 +32,11 @@ pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
     // A non-numeric value is reported as a missing count.
     let count = call.params.non_empty("count").and_then(|count| count.trim().parse().ok());
     let request = GetOtps { serial: call.params.owned("serial"), count };
-    let listed = call.run(request).await.map_err(|failure| map_failure("getmultiotp", failure))?;
+    let list = call.run(request).await.map_err(|failure| map_failure("getmultiotp", failure))?;
     if call.params.non_empty("view").is_some() {
-        return Ok(uncached(Reply::html(page(&listed))));
+        return Ok(uncached(Reply::html(page(&list))));
     }
-    Ok(uncached(reply::success(render(&listed), 0, NO_DETAIL)))
+    Ok(uncached(reply::success(render(&list), 0, NO_DETAIL)))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -59,8 +59,8 @@ enum MultiOtpResponse<'a> {
     InStep { otpval: &'a str, time: String },
 }
 
-fn render(listed: &OtpList) -> Listed<'_> {
-    let (otps, steps) = match &listed.values {
+fn render(list: &OtpList) -> Listed<'_> {
+    let (otps, steps) = match &list.values {
         UpcomingOtps::Counters(values) => {
             (values.iter().map(|(counter, otp)| (counter.to_string(), plain(otp))).collect(), None)
         }
@@ -78,12 +78,12 @@ fn render(listed: &OtpList) -> Listed<'_> {
         }
     };
     Listed {
-        token_type: listed.token_type,
+        token_type: list.token_type,
         otp: Members(otps),
         shift: steps.map(|(shift, _)| shift),
         time_step: steps.map(|(_, length)| length),
         result: true,
-        serial: listed.serial.as_str(),
+        serial: list.serial.as_str(),
     }
 }
 
@@ -97,8 +97,8 @@ fn day(DateTime { year, month, day, .. }: DateTime) -> String {
 }
 
 /// Renders a printable table.
-fn page(listed: &OtpList) -> String {
-    let (head, rows): (_, Vec<(String, &str)>) = match &listed.values {
+fn page(list: &OtpList) -> String {
+    let (head, rows): (_, Vec<(String, &str)>) = match &list.values {
         UpcomingOtps::Counters(values) => {
             ("Counter", values.iter().map(|(counter, otp)| (counter.to_string(), otp.expose())).collect())
         }
@@ -110,7 +110,7 @@ fn page(listed: &OtpList) -> String {
             ("Day", values.iter().map(|(date, otp)| (day(*date), otp.expose())).collect())
         }
     };
-    let title = format!("{} {}", listed.token_type, listed.serial);
+    let title = format!("{} {}", list.token_type, list.serial);
     let title = escape(&title);
     let mut page = format!(
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head><title>{title}</title></head>\n\

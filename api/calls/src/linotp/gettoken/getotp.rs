@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, SERIAL, USER, value};
+use tessera_api_http::endpoint_doc::{Doc, SERIAL, USER, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
 use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtpReply};

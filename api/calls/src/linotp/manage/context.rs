@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, value_with};
+use tessera_api_http::endpoint_doc::{Doc, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, PRODUCT, Reply};
-use tessera_core::decide::admins::permissions::AdminContext;
+use tessera_core::decide::admins::own_permissions::AdminContext;
 
 pub(crate) const COPYRIGHT: &str = "Copyright the authors of Tessera, Apache License 2.0";
 
@@ -41,7 +41,7 @@ pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
         copyright: COPYRIGHT,
         user: Members(user),
         permissions: Permissions {
-            in_realm: view.in_realm.into_iter().map(|(realm, rights)| (realm.to_string(), rights)).collect(),
+            in_realm: view.by_realm.into_iter().map(|(realm, rights)| (realm.to_string(), rights)).collect(),
             any_realm: view.any_realm,
             global: view.global,
         },

@@ -1,7 +1,7 @@
 //! `ANY /manage/tokenview_flexi` and `ANY /manage/tokeninfo`: the token table and token details.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, Doc, ONE_SERIAL, value};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, ONE_SERIAL, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, escape};
 use tessera_core::decide::directory::user::UserParams;
@@ -29,7 +29,7 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
         page: Some(grid.page.to_string()),
         page_size: Some(grid.size.to_string()),
         // The grid reloads the same page after its last row is deleted.
-        any_page: true,
+        allow_past_end: true,
         ..ShowTokens::default()
     };
     match grid.field.as_deref() {
@@ -41,8 +41,8 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
         }
     }
     let found = list_tokens(&call, show).await?;
-    let is_long = found.rows.is_long;
-    let rows = found.rows.each(|token| Row { id: token.serial.to_string(), cell: cells(token) });
+    let is_long = found.rows.should_stream;
+    let rows = found.rows.map_lazily(|token| Row { id: token.serial.to_string(), cell: cells(token) });
     Ok(reply::list(is_long, Table { page: found.page, total: found.tokens, rows }))
 }
 

@@ -1,11 +1,11 @@
 //! `ANY /manage/userview_flexi`: the user table.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Text, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, LazyList, Reply};
-use tessera_api_ops::users::{paginate, sort};
+use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::users::userlist::{ListedUser, UserList};
 use tessera_core::facts::SearchTerm;

@@ -8,7 +8,7 @@ use http::header::CONTENT_DISPOSITION;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Number, OneOf, Text, optional, streamed};
+use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, optional, streamed};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply, quoted_cell};
@@ -97,7 +97,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
         }
     };
     reports.for_each(add_report).await?;
-    let numbers = order.numbers(descending);
+    let numbers = order.into_row_numbers(descending);
     let total = numbers.len();
     let size = size.unwrap_or(if page.is_some() { PAGE_ROWS } else { total.max(1) });
     let first = page.map_or(0, |page| (page - 1).saturating_mul(size));
@@ -142,7 +142,7 @@ impl SortIndex {
     }
 
     /// Returns the row numbers in sorted order.
-    fn numbers(mut self, descending: bool) -> Vec<u64> {
+    fn into_row_numbers(mut self, descending: bool) -> Vec<u64> {
         let ranks: BTreeMap<u64, u64> = self.interned.values().copied().zip(0..).collect();
         self.reports.sort_by_key(|(key, _)| ranks.get(key).copied().unwrap_or(*key));
         if descending {
@@ -233,7 +233,7 @@ mod tests {
                 if descending {
                     expected.reverse();
                 }
-                assert_eq!(order.numbers(descending), expected, "{sort} {descending}");
+                assert_eq!(order.into_row_numbers(descending), expected, "{sort} {descending}");
             }
         }
     }

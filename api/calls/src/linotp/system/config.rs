@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, Flag, Number, Text, optional, required, value, value_with};
+use tessera_api_http::endpoint_doc::{
+    AnyJson, Doc, Flag, Number, Text, optional, required, value, value_with,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig, SetDefault};
-use tessera_core::zone::WallTime;
+use tessera_core::time_zone::WallTime;
 
 /// Replies with an object that maps each name to `true`.
 fn all_true(names: impl IntoIterator<Item = String>) -> Reply {

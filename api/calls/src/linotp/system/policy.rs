@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, File, Flag, Number, OneOf, Param, Text, optional, path_param, required, value,
 };
 use tessera_api_http::error::{self, Failure};
@@ -25,7 +25,7 @@ use tessera_core::policy::catalogue::{AllowedValues, Definition};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::Applicability;
 use tessera_core::policy::value::ValueType as ValueKind;
-use tessera_core::text_file::decode_text;
+use tessera_core::text_encoding::decode_text;
 use tessera_core::user::PolicyName;
 
 /// The columns of a policy, named like LinOTP's configuration entries.
@@ -93,7 +93,7 @@ fn raw_param(params: &Params, name: &str) -> Option<String> {
     params.text(name).map(str::to_owned)
 }
 
-fn enforces(params: &Params) -> bool {
+fn is_forced(params: &Params) -> bool {
     params.text("enforce").is_some_and(|text| text.eq_ignore_ascii_case("true"))
 }
 
@@ -129,7 +129,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
         client: raw_param(params, "client"),
         time: raw_param(params, "time"),
         active: raw_param(params, "active"),
-        enforce: enforces(params),
+        enforce: is_forced(params),
     };
     let name = call.run(request).await?;
     let stored = Members(FIELDS.map(|field| (field.to_owned(), true)).to_vec());
@@ -141,7 +141,7 @@ pub(crate) const DEL_POLICY: Doc =
         .takes(&[&[required("name", Text, "comma-separated names"), ENFORCE]]);
 
 pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
-    let request = DelPolicy { name: raw_param(&call.params, "name"), enforce: enforces(&call.params) };
+    let request = DelPolicy { name: raw_param(&call.params, "name"), enforce: is_forced(&call.params) };
     let deleted = call.run(request).await?;
     let entries =
         deleted.iter().flat_map(|name| FIELDS.map(|field| (format!("linotp.Policy.{name}.{field}"), true)));
@@ -333,8 +333,8 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
         client: raw_param(params, "client"),
         draft: params.owned("draft"),
     };
-    let explained = call.run(request).await?;
-    let rows: Vec<Explained<'_>> = explained
+    let explanations = call.run(request).await?;
+    let rows: Vec<Explained<'_>> = explanations
         .iter()
         .map(|found| Explained {
             policy: PolicyResponse::from(found.policy.as_ref()),

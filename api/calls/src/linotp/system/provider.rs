@@ -5,7 +5,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     Doc, Flag, OneOf, Param, Secret, Text, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
@@ -75,11 +75,11 @@ pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message prov
     ]]);
 
 pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = provider_ref(&mut call);
+    let target = provider_ref(&mut call);
     let config = call.params.take_secret("config");
     let params = &call.params;
     let request = SetProvider {
-        params: named,
+        params: target,
         class: params.owned("class"),
         timeout: params.owned("timeout"),
         config,
@@ -96,8 +96,8 @@ pub(crate) const GET_PROVIDER: Doc = Doc::new(
 .takes(&[&[TYPE, optional("name", Text, "filter by name"), MANAGED]]);
 
 pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = provider_ref(&mut call);
-    let found = call.run(GetProvider(named)).await?;
+    let target = provider_ref(&mut call);
+    let found = call.run(GetProvider(target)).await?;
     let providers: Vec<(String, ProviderResponse)> =
         found.into_iter().map(|(name, view)| (name, view.into())).collect();
     Ok(reply::value(Members(providers)))
@@ -108,8 +108,8 @@ pub(crate) const DEL_PROVIDER: Doc =
         .takes(&[&[TYPE, NAME, MANAGED]]);
 
 pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = provider_ref(&mut call);
-    Ok(change_reply(call.run(DelProvider(named)).await?))
+    let target = provider_ref(&mut call);
+    Ok(change_reply(call.run(DelProvider(target)).await?))
 }
 
 pub(crate) const SET_DEFAULT_PROVIDER: Doc =
@@ -117,8 +117,8 @@ pub(crate) const SET_DEFAULT_PROVIDER: Doc =
         .takes(&[&[TYPE, NAME, MANAGED]]);
 
 pub(crate) async fn set_default_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = provider_ref(&mut call);
-    Ok(change_reply(call.run(SetDefaultProvider(named)).await?))
+    let target = provider_ref(&mut call);
+    Ok(change_reply(call.run(SetDefaultProvider(target)).await?))
 }
 
 pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with::<bool, Message>()])
@@ -130,8 +130,8 @@ pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with
 
 pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
-    let named = ProviderParams { channel: params.owned("type"), name: params.owned("name"), managed: None };
-    let request = TestProvider { params: named, to: params.owned("to") };
-    let tested = call.run(request).await?;
-    Ok(change_reply(tested.problem.map_or(ProviderChangeOutcome::Applied, ProviderChangeOutcome::Rejected)))
+    let target = ProviderParams { channel: params.owned("type"), name: params.owned("name"), managed: None };
+    let request = TestProvider { params: target, to: params.owned("to") };
+    let outcome = call.run(request).await?;
+    Ok(change_reply(outcome.problem.map_or(ProviderChangeOutcome::Applied, ProviderChangeOutcome::Rejected)))
 }

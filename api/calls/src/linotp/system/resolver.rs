@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Flag, OneOf, Param, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::users::resolver::{

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, OneOf, Text, optional, required, value, value_with};
+use tessera_api_http::endpoint_doc::{Content, Doc, OneOf, Text, optional, required, value, value_with};
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
-use tessera_api_ops::subscription::read_license;
+use tessera_api_ops::license_upload::read_license;
 use tessera_core::decide::system::subscription::{GetSupportInfo, IsSupportValid, SetSupport};
 
 pub(crate) const GET_SUPPORT_INFO: Doc =

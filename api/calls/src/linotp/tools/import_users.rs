@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, File, Flag, OneOf, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{Doc, File, Flag, OneOf, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{self, Reply};
@@ -15,7 +15,7 @@ use tessera_api_http::settings::BODY_BYTES_MAX;
 use tessera_core::decide::users::resolver::ImportUsers;
 use tessera_core::decision::Refusal;
 use tessera_core::managed_users::{ManagedUser, UserDiff, UserFileFormat, parse, serialize_users};
-use tessera_core::text_file::decode_text;
+use tessera_core::text_encoding::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password, run_blocking};
 
@@ -86,15 +86,15 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
 
 /// Parses the users and checks that they fit within the storage limit.
 fn read(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<Vec<ManagedUser>, Refusal> {
-    let refused = |problem: &dyn Display| Refusal::Other(problem.to_string());
+    let to_refusal = |problem: &dyn Display| Refusal::Other(problem.to_string());
     let form = file_format(params)?;
     let text = decode_text(content, params.text("encoding").unwrap_or_default())
-        .map_err(|problem| refused(&problem))?;
-    let users = parse(&text, &form).map_err(|problem| refused(&problem))?;
+        .map_err(|problem| to_refusal(&problem))?;
+    let users = parse(&text, &form).map_err(|problem| to_refusal(&problem))?;
     if is_plain || matches!(form, UserFileFormat::Csv { .. }) {
-        check_passwords(&users, is_plain).map_err(|problem| refused(&problem))?;
+        check_passwords(&users, is_plain).map_err(|problem| to_refusal(&problem))?;
     } else {
-        serialize_users(&users).map_err(|problem| refused(&problem))?;
+        serialize_users(&users).map_err(|problem| to_refusal(&problem))?;
     }
     Ok(users)
 }

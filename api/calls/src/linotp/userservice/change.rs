@@ -2,22 +2,22 @@
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, ONE_SERIAL, Secret, Text, optional, required, value,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
-use tessera_core::decide::selfservice::change::{Change, ChangeToken};
-use tessera_core::decide::selfservice::unassigned::{ClaimToken, FindUnassigned};
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
+use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassigned};
 use tessera_core::decision::Refusal;
 use tessera_core::user::Serial;
 
 use super::SESSION;
 
-const DONE: &[Content] = &[value::<Members<AnyJson>>()];
+const REPLIES: &[Content] = &[value::<Members<AnyJson>>()];
 
 const fn token_doc(summary: &'static str) -> Doc {
-    Doc::new(summary, DONE)
+    Doc::new(summary, REPLIES)
         .notes("The value is `{}` if the token is not the user's.")
         .takes(&[SESSION, ONE_SERIAL])
 }
@@ -109,7 +109,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "resync Token").await
 }
 
-pub(crate) const DESCRIBE: Doc = Doc::new("Sets the description of one of the user's tokens.", DONE)
+pub(crate) const DESCRIBE: Doc = Doc::new("Sets the description of one of the user's tokens.", REPLIES)
     .takes(&[SESSION, ONE_SERIAL, &[required("description", Text, "the description")]]);
 
 pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
@@ -117,7 +117,7 @@ pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
         .await
 }
 
-pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", DONE).takes(&[
+pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", REPLIES).takes(&[
     SESSION,
     ONE_SERIAL,
     &[optional("description", Text, "the description"), optional("pin", Secret, "the PIN")],
@@ -134,7 +134,7 @@ pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(json!({ "assign token": true })))
 }
 
-pub(crate) const FIND: Doc = Doc::new("Finds the unassigned token that generated an OTP.", DONE).takes(&[
+pub(crate) const FIND: Doc = Doc::new("Finds the unassigned token that generated an OTP.", REPLIES).takes(&[
     SESSION,
     &[required("otp", Secret, "the OTP (not consumed)"), optional("type", Text, "filter by token type")],
 ]);

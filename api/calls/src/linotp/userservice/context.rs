@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, Doc, Flag, optional, value, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, Flag, optional, value, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, PRODUCT, Reply};
 use tessera_core::decide::directory::user::KnownUser;
@@ -26,8 +26,8 @@ pub(crate) async fn pre_context(call: Call) -> Result<Reply, Failure> {
     Ok(reply::success(true, 1, Some(public_context(&call.run(GetLoginPageInfo).await?, Map::new()))))
 }
 
-fn members<const N: usize>(named: [(&str, Value); N]) -> Map<String, Value> {
-    named.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+fn json_object<const N: usize>(fields: [(&str, Value); N]) -> Map<String, Value> {
+    fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
 /// Builds the context that is visible without a session, plus the settings in `extra`.
@@ -38,7 +38,7 @@ fn public_context(options: &LoginPageInfo, extra: Map<String, Value>) -> Map<Str
     };
     let realms: Map<String, Value> =
         options.realms.as_deref().unwrap_or(options.default_realm.as_slice()).iter().map(realm).collect();
-    let mut settings = members([
+    let mut settings = json_object([
         ("default_realm", default.map_or("", RealmName::as_str).into()),
         ("realm_box", options.realms.is_some().into()),
         ("mfa_login", options.requires_mfa.into()),
@@ -50,7 +50,7 @@ fn public_context(options: &LoginPageInfo, extra: Map<String, Value>) -> Map<Str
         ("privacy_notice_url", options.privacy.as_deref().into()),
     ]);
     settings.extend(extra);
-    members([
+    json_object([
         ("version", PRODUCT.into()),
         ("copyright", context::COPYRIGHT.into()),
         ("realms", realms.into()),
@@ -63,19 +63,19 @@ pub(crate) const CONTEXT: Doc =
         .takes(&[SESSION]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
-    let account = signed_in(&call, "context").await?;
+    let account = require_account(&call, "context").await?;
     let type_limits: Vec<Value> = account
-        .types_max
+        .type_limits
         .iter()
         .map(|(token_type, limit)| json!({ "token_type": token_type.name(), "max_token": limit }))
         .collect();
-    let mut settings = members([
+    let mut settings = json_object([
         ("last_access", account.tracks_last_login.into()),
         ("token_limits", json!({ "all_token": account.tokens_max, "token_types": type_limits })),
     ]);
     settings.extend(account.values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
     let mut detail = public_context(&account.login_page, settings);
-    detail.extend(members([
+    detail.extend(json_object([
         ("user", json!(user_attributes(&account.user))),
         (
             "tokenArray",
@@ -87,7 +87,7 @@ pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
 }
 
 /// Returns the account if the user has completed every login step.
-async fn signed_in(call: &Call, name: &str) -> Result<Box<Account>, Failure> {
+async fn require_account(call: &Call, name: &str) -> Result<Box<Account>, Failure> {
     let account = call.run_in_session(name, ShowAccount).await?;
     if account.stage == SessionStage::Complete { Ok(account) } else { Err(Refusal::NoSession.into()) }
 }
@@ -107,7 +107,7 @@ pub(crate) const USERINFO: Doc =
         .takes(&[SESSION]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(user_attributes(&signed_in(&call, "userinfo").await?.user)))
+    Ok(reply::value(user_attributes(&require_account(&call, "userinfo").await?.user)))
 }
 
 pub(crate) const TOKENS: Doc = Doc::new("Lists the user's own tokens.", &[value::<Vec<AnyJson>>()])

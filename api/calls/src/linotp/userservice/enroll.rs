@@ -2,12 +2,12 @@
 
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Doc, ONE_SERIAL, QR, Secret, Text, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, image_tag};
-use tessera_api_ops::enroll;
+use tessera_api_ops::enroll_params;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::record::TokenType;
@@ -27,7 +27,7 @@ pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::I
     .extra_params("same parameters as `/admin/init`; owner, realm, scope and state are ignored");
 
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
-    let (options, form) = (Box::new(enroll::read(&mut call)?), ReplyFormat::read(&call.params)?);
+    let (options, form) = (Box::new(enroll_params::read(&mut call)?), ReplyFormat::read(&call.params)?);
     let is_password = options.token_type.as_deref().and_then(TokenType::find) == Some(TokenType::Pw);
     let mut enrolled = call.run_in_session("enroll", EnrollmentStep::Enroll(options)).await?;
     // Do not echo the password: the user just typed it, and no device needs to scan it.
@@ -72,13 +72,13 @@ pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {
         code: call.params.take_secret("activationcode"),
     };
     let user = call.run_in_session("activateocratoken", ShowAccount).await?.user;
-    let texts = enroll::detail_pairs(&call.run_in_session("activateocratoken", action).await?);
+    let texts = enroll_params::detail_pairs(&call.run_in_session("activateocratoken", action).await?);
     let text = |name: &str| texts.iter().find(|(known, _)| known == name).map_or("", |(_, text)| text);
     Ok(reply::value(json!({
         "activate": true,
         "ocratoken": {
             "url": text("app_import"),
-            "img": image_tag(text("app_import"), Some(reply::URL_WIDTH), None),
+            "img": image_tag(text("app_import"), Some(reply::QR_WIDTH), None),
             "label": format!("{}@{}", user.login, user.realm),
             "serial": text("serial"),
             "transaction": text("transactionid"),

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Text, bare, optional};
+use tessera_api_http::endpoint_doc::{Doc, Text, bare, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::history::own_rows;
+use tessera_api_ops::audit::user_history::own_rows;
 use tessera_core::audit::search::timestamp;
 use tessera_node::audit::AuditLogRow;
 

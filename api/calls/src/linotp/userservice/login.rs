@@ -3,18 +3,18 @@
 use data_encoding::BASE32;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, Secret, TRANSACTION, Text, optional, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::user_session::{AUTH_COOKIE, LOGIN_COOKIE};
-use tessera_core::decide::rejected::RejectedRequest;
+use tessera_api_http::selfservice_cookie::{AUTH_COOKIE, LOGIN_COOKIE};
+use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::session::SignOut;
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
-use tessera_core::decide::selfservice::verify::{
+use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep,
 };
 use tessera_core::decide::stored::sessions::SessionKind;
@@ -91,18 +91,15 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
     let (proven, detail) = match (otp, call.params.transaction()) {
         (Some(otp), _) => (prove(VerifyStep::Answer(otp)).await?, None),
         (None, Some(id)) => {
-            let watched = call
+            let poll = call
                 .run_in_session(
                     "login",
                     PollChallenges { transaction: Some(id.to_owned()), offline: false, is_sign_in: true },
                 )
                 .await?;
-            let proven = if watched.can_collect {
-                prove(VerifyStep::Collect).await?
-            } else {
-                VerifyOutcome::default()
-            };
-            (proven, watched.challenges.first().map(response::challenge_state))
+            let proven =
+                if poll.can_collect { prove(VerifyStep::Collect).await? } else { VerifyOutcome::default() };
+            (proven, poll.challenges.first().map(response::challenge_state))
         }
         (None, None) => (prove(VerifyStep::Challenge).await?, None),
     };

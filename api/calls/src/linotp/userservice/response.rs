@@ -6,7 +6,7 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::transaction::ChallengeStatus;
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::verify::{FactorPrompt, responds_out_of_band};
+use tessera_core::decide::selfservice::verify_factor::{FactorPrompt, responds_out_of_band};
 use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 
@@ -29,14 +29,14 @@ pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
         ("LinOtp.LastAuthMatch", date(row.last_match_at)),
         ("Enrollment", enrollment),
     ];
-    let listed = show::token_members(row.clone()).into_iter().map(|(name, cell)| (name, json!(cell)));
+    let listed = show::token_fields(row.clone()).into_iter().map(|(name, cell)| (name, json!(cell)));
     listed.chain(overrides.map(|(name, value)| (name.to_owned(), value))).collect()
 }
 
 pub(super) fn challenge_detail(prompt: &FactorPrompt) -> Map<String, Value> {
     let offline = prompt.types.iter().any(|known| *known != TokenType::Push).then_some("offline");
     let online = prompt.types.iter().copied().any(responds_out_of_band).then_some("online");
-    let mut detail = prompt.challenge.as_ref().map(response::challenge_members).unwrap_or_default();
+    let mut detail = prompt.challenge.as_ref().map(response::challenge_fields).unwrap_or_default();
     detail.remove("transaction_id");
     if let Some(id) = detail.remove("transactionid") {
         detail.insert("transactionId".to_owned(), id);

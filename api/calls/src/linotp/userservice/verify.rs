@@ -2,13 +2,13 @@
 
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Doc, ONE_SERIAL, Secret, TRANSACTION, Text, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::login::transaction::TransactionStatus;
-use tessera_core::decide::selfservice::verify::{
+use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, PollResult, VerifyFactor, VerifyPurpose, VerifyStep,
 };
 use tessera_core::decision::Refusal;
@@ -46,15 +46,15 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             Some(response::challenge_detail(&challenge.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
         ));
     }
-    let watched =
+    let poll =
         call.run_in_session("verify", PollChallenges { transaction, ..PollChallenges::default() }).await?;
-    let [status] = watched.challenges.as_slice() else {
+    let [status] = poll.challenges.as_slice() else {
         return Err(Refusal::Other(
             "the transaction id does not match exactly one open challenge".to_owned(),
         )
         .into());
     };
-    if watched.can_collect {
+    if poll.can_collect {
         call.run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Collect, None))
             .await?;
     }
@@ -82,7 +82,7 @@ pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
         let detail = proven
             .prompt
             .and_then(|prompt| prompt.challenge)
-            .map(|issued| validate::response::challenge_members(&issued).into());
+            .map(|issued| validate::response::challenge_fields(&issued).into());
         response::verdict(detail.is_some(), 0, detail)
     }))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::convert::identity;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, Flag, Param, QR, Secret, Text, USER, optional, value_with,
 };
 use tessera_api_http::error::Failure;

@@ -1,7 +1,7 @@
 //! `ANY /validate/check_s`: check by serial.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, Doc, QR, USER, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, QR, USER, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply, false_status};
 use tessera_core::decide::login::validate::{Check, CheckSerial};

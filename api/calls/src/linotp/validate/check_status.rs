@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, Secret, TRANSACTION, Text, USER, optional, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, Secret, TRANSACTION, Text, USER, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
 
-use super::detail::{fields, merged};
+use super::detail::{fields, merge_fields};
 use super::response::login_failed;
 
 #[derive(Serialize)]
@@ -68,7 +68,7 @@ pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) fn render(found: &TransactionStatus) -> Reply {
     if found.challenges.is_empty() {
-        let detail = found.detail.as_ref().map(|detail| merged(Vec::new(), Some(detail)));
+        let detail = found.detail.as_ref().map(|detail| merge_fields(Vec::new(), Some(detail)));
         return reply::success(false, 0, detail).outcome(ReplyOutcome::Rejected);
     }
     let transactions: BTreeMap<&str, Status<'_>> = found
@@ -93,5 +93,5 @@ pub(crate) fn render(found: &TransactionStatus) -> Reply {
         })
         .collect();
     let own = fields([("transactions", json!(transactions))]);
-    reply::success(true, 0, Some(merged(own, found.detail.as_ref())))
+    reply::success(true, 0, Some(merge_fields(own, found.detail.as_ref())))
 }

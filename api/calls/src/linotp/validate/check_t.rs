@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{
+use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, Flag, QR, Secret, TRANSACTION, Text, optional, required, value_with,
 };
 use tessera_api_http::error::Failure;
@@ -13,7 +13,7 @@ use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 
 use super::check::{CALLING_STATION_ID, options, source};
-use super::detail::{Member, fields, merged, verdict_fields};
+use super::detail::{Member, fields, merge_fields, verdict_fields};
 use super::response::{QrOptions, login_failed, render};
 
 #[derive(Serialize, JsonSchema)]
@@ -57,13 +57,15 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     let transaction = request.transaction_id.clone().unwrap_or_default();
     let qr = QrOptions::read(&call.params);
     match call.run(request).await {
-        Ok(TransactionVerdict::Unknown(policy_detail)) => Ok(unknown(&transaction, policy_detail.as_ref())),
+        Ok(TransactionVerdict::Unknown(policy_detail)) => {
+            Ok(unknown_transaction(&transaction, policy_detail.as_ref()))
+        }
         Ok(TransactionVerdict::Checked { verdict, .. }) if verdict.challenge.is_some() => {
             Ok(render(&verdict, qr.as_ref()))
         }
         Ok(TransactionVerdict::OtherType(policy_detail)) => {
             let own = [("value", json!(false)), ("failcount", json!(0)), ("token_type", json!(""))];
-            Ok(refused(merged(fields(own), policy_detail.as_ref())))
+            Ok(rejection_reply(merge_fields(fields(own), policy_detail.as_ref())))
         }
         Ok(TransactionVerdict::Checked { verdict, token: (serial, token_type), fail_count }) => {
             let (value, failcount) = (verdict.accepted, fail_count);
@@ -75,7 +77,7 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
             ];
             let extra_fields = verdict_fields(&verdict);
             let detail =
-                merged(fields(own).into_iter().chain(extra_fields).collect(), verdict.detail.as_ref());
+                merge_fields(fields(own).into_iter().chain(extra_fields).collect(), verdict.detail.as_ref());
             let reply = reply::success(Value { value, failcount }, 1, Some(detail));
             Ok(reply.outcome(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
         }
@@ -84,11 +86,14 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     }
 }
 
-fn unknown(transaction: &str, policy_detail: Option<&LoginDetail>) -> Reply {
+fn unknown_transaction(transaction: &str, policy_detail: Option<&LoginDetail>) -> Reply {
     let failure = format!("No challenge for transaction '{transaction}' found");
-    refused(merged(fields([("value", json!(false)), ("failure", json!(failure))]), policy_detail))
+    rejection_reply(merge_fields(
+        fields([("value", json!(false)), ("failure", json!(failure))]),
+        policy_detail,
+    ))
 }
 
-fn refused(detail: Members<Member>) -> Reply {
+fn rejection_reply(detail: Members<Member>) -> Reply {
     reply::success(Value { value: false, failcount: 0 }, 1, Some(detail)).outcome(ReplyOutcome::Rejected)
 }

@@ -2,13 +2,13 @@
 
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, Secret, required, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, Secret, required, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::CheckYubikey;
 
 use super::check::options;
-use super::detail::{fields, merged};
+use super::detail::{fields, merge_fields};
 use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
@@ -23,7 +23,7 @@ pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
         Ok(verdict) => {
             let owner = verdict.owner.as_ref();
             let owner = owner.map(|(user, realm)| fields([("user", json!(user)), ("realm", json!(realm))]));
-            let detail = merged(owner.unwrap_or_default(), verdict.detail.as_ref());
+            let detail = merge_fields(owner.unwrap_or_default(), verdict.detail.as_ref());
             let detail = Some(detail).filter(|Members(members)| !members.is_empty());
             let outcome = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
             Ok(reply::success(verdict.accepted, 0, detail).outcome(outcome))

@@ -31,20 +31,20 @@ pub(super) fn verdict_fields(verdict: &Verdict) -> Vec<(String, Value)> {
 }
 
 /// Returns the `detail` fields, if there are any besides `auth_info`. The verdict's own fields come first.
-pub(super) fn members(verdict: &Verdict) -> Option<Members<Member>> {
+pub(super) fn from_verdict(verdict: &Verdict) -> Option<Members<Member>> {
     let mut own = verdict_fields(verdict);
     if verdict.detail.is_none() && own.is_empty() {
         return None;
     }
     own.extend(verdict.auth_info.as_ref().map(|info| ("auth_info".to_owned(), json!(info))));
-    Some(merged(own, verdict.detail.as_ref()))
+    Some(merge_fields(own, verdict.detail.as_ref()))
 }
 
 /// LinOTP's order of user attributes. Any others follow.
 const ATTRIBUTE_ORDER: [&str; 8] =
     ["username", "userid", "description", "email", "givenname", "surname", "phone", "mobile"];
 
-fn in_order(user: &BTreeMap<String, Option<String>>) -> Member {
+fn ordered_attributes(user: &BTreeMap<String, Option<String>>) -> Member {
     let mut members: Vec<(String, Option<String>)> = user.clone().into_iter().collect();
     members.sort_by_key(|(name, _)| {
         ATTRIBUTE_ORDER.iter().position(|known| known == name).unwrap_or(ATTRIBUTE_ORDER.len())
@@ -57,7 +57,10 @@ pub(super) fn fields<const N: usize>(members: [(&str, Value); N]) -> Vec<(String
 }
 
 /// Merges the endpoint's fields with those added by policies. Policy fields win on conflict.
-pub(super) fn merged(own: Vec<(String, Value)>, policy_detail: Option<&LoginDetail>) -> Members<Member> {
+pub(super) fn merge_fields(
+    own: Vec<(String, Value)>,
+    policy_detail: Option<&LoginDetail>,
+) -> Members<Member> {
     let added: Vec<(String, Member)> = match policy_detail {
         None => Vec::new(),
         Some(failure @ LoginDetail::Failure(sentence)) => {
@@ -73,7 +76,7 @@ pub(super) fn merged(own: Vec<(String, Value)>, policy_detail: Option<&LoginDeta
         },
         Some(LoginDetail::Success(SuccessDetail { realm, user, is_admin, token_type, serial })) => [
             ("realm", Member::Json(json!(realm))),
-            ("user", user.as_ref().map_or(Member::Json(Value::Null), in_order)),
+            ("user", user.as_ref().map_or(Member::Json(Value::Null), ordered_attributes)),
             ("is_linotp_admin", Member::Json(json!(is_admin))),
             ("tokentype", Member::Json(json!(token_type))),
             ("serial", Member::Json(json!(serial))),
@@ -96,16 +99,19 @@ mod tests {
     use super::*;
 
     fn value(verdict: &Verdict) -> Value {
-        members(verdict).map_or(Value::Null, |members| json!(members))
+        from_verdict(verdict).map_or(Value::Null, |members| json!(members))
     }
 
     /// Both sources have a `user` field.
     #[test]
     fn policy_fields_override_endpoint_fields() {
         let own = || fields([("user", json!("hans")), ("value", json!(true))]);
-        assert_eq!(json!(merged(own(), None)), json!({"user": "hans", "value": true}));
+        assert_eq!(json!(merge_fields(own(), None)), json!({"user": "hans", "value": true}));
         let detail = LoginDetail::Remote("{\"user\":{\"username\":\"hans\"}}".to_owned());
-        assert_eq!(json!(merged(own(), Some(&detail))), json!({"value": true, "user": {"username": "hans"}}));
+        assert_eq!(
+            json!(merge_fields(own(), Some(&detail))),
+            json!({"value": true, "user": {"username": "hans"}})
+        );
     }
 
     #[test]
@@ -136,7 +142,7 @@ mod tests {
             json!({"auth_info": [["pin_length", 3]], "realm": "r1", "user": {"username": "hans", "email": null},
                 "is_linotp_admin": false, "tokentype": null, "serial": null})
         );
-        let text = serde_json::to_string(&members(&verdict)).unwrap();
+        let text = serde_json::to_string(&from_verdict(&verdict)).unwrap();
         assert!(text.contains(r#""user":{"username":"hans","email":null}"#), "wrong field order: {text}");
     }
 }

@@ -5,12 +5,12 @@ use http::header::CONTENT_TYPE;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, bare_as, path_param};
+use tessera_api_http::endpoint_doc::{Doc, bare_as, path_param};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::login::facets::TrustedFacets;
+use tessera_core::decide::login::u2f_facets::TrustedFacets;
 
-const MEDIA: &str = "application/fido.trusted-apps+json";
+const MEDIA_TYPE: &str = "application/fido.trusted-apps+json";
 
 /// The trusted facet list that U2F clients fetch from the application ID.
 #[derive(Serialize, JsonSchema)]
@@ -33,26 +33,26 @@ struct Version {
 }
 
 pub(crate) const FACETS: Doc =
-    Doc::new("Lists the trusted U2F facets of the default realm.", &[bare_as::<Trusted>(MEDIA)])
+    Doc::new("Lists the trusted U2F facets of the default realm.", &[bare_as::<Trusted>(MEDIA_TYPE)])
         .notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn facets(call: Call) -> Result<Reply, Failure> {
-    trusted(&call, None).await
+    facets_reply(&call, None).await
 }
 
 pub(crate) const FACETS_OF_REALM: Doc =
-    Doc::new("Lists the trusted U2F facets of a realm.", &[bare_as::<Trusted>(MEDIA)])
+    Doc::new("Lists the trusted U2F facets of a realm.", &[bare_as::<Trusted>(MEDIA_TYPE)])
         .takes(&[&[path_param("realm", "the realm")]])
         .notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn facets_of_realm(call: Call) -> Result<Reply, Failure> {
-    trusted(&call, Some(call.path_param("realm").to_owned())).await
+    facets_reply(&call, Some(call.path_param("realm").to_owned())).await
 }
 
-async fn trusted(call: &Call, realm: Option<String>) -> Result<Reply, Failure> {
+async fn facets_reply(call: &Call, realm: Option<String>) -> Result<Reply, Failure> {
     let ids = call.run(TrustedFacets { realm }).await?;
     let facets = Facets { version: Version { major: 1, minor: 0 }, ids };
     let mut reply = Reply::bare_json(&Trusted { trusted_facets: [facets] });
-    reply.headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA));
+    reply.headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
     Ok(reply)
 }

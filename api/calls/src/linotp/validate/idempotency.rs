@@ -8,7 +8,7 @@ use tessera_core::context::Request;
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decision::Refusal;
 
-use super::wait::{self, PhoneConfirmation};
+use super::push_wait::{self, PhoneConfirmation};
 
 pub(super) enum CheckOutcome {
     Verdict(Box<Verdict>),
@@ -25,7 +25,7 @@ where
 {
     let checked = decide(call, request).await?;
     let CheckOutcome::Verdict(verdict) = &checked else { return Ok(checked) };
-    match wait::for_phone(call, verdict).await? {
+    match push_wait::await_phone(call, verdict).await? {
         PhoneConfirmation::NotRequired => Ok(checked),
         PhoneConfirmation::Confirmed(check) => decide(call, wrap(*check)).await,
         PhoneConfirmation::Unconfirmed => Ok(CheckOutcome::Verdict(Box::default())),

@@ -1,7 +1,7 @@
 //! `ANY /validate/ok` and `/validate/fail`: constant answers for probes.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, value};
+use tessera_api_http::endpoint_doc::{Doc, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::login::validate::FixedResult;

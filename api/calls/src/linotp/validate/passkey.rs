@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, OneOf, Param, Text, bare, optional, value_with};
+use tessera_api_http::endpoint_doc::{Content, Doc, OneOf, Param, Text, bare, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::login::passkey::{
@@ -14,7 +14,7 @@ use tessera_core::decide::login::passkey::{
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
-use super::detail::{fields, members, merged};
+use super::detail::{fields, from_verdict, merge_fields};
 use super::response::login_failed;
 
 /// The prompt shown to the user.
@@ -46,7 +46,7 @@ pub(crate) const INITIALIZE: Doc =
         ]]);
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::success(false, 1, Some(Detail::of(&begin(&call).await?))))
+    Ok(reply::success(false, 1, Some(Detail::new(&begin(&call).await?))))
 }
 
 pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
@@ -57,7 +57,7 @@ pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
 }
 
 impl<'a> Detail<'a> {
-    pub(crate) fn of(issued: &'a PasskeyChallenge) -> Self {
+    pub(crate) fn new(issued: &'a PasskeyChallenge) -> Self {
         Self {
             passkey: RequestOptions {
                 transaction_id: &issued.challenge,
@@ -119,11 +119,11 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
                 ("realm", json!(user.realm.as_str())),
                 ("serial", json!(user.serial.as_str())),
             ];
-            let detail = merged(fields(own), verdict.detail.as_ref());
+            let detail = merge_fields(fields(own), verdict.detail.as_ref());
             Ok(reply::success(true, 1, Some(detail)).outcome(ReplyOutcome::Ok))
         }
         Ok(PasskeyVerdict { verdict, user: None }) => {
-            Ok(reply::success(false, 1, members(&verdict)).outcome(ReplyOutcome::Rejected))
+            Ok(reply::success(false, 1, from_verdict(&verdict)).outcome(ReplyOutcome::Rejected))
         }
         Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),

@@ -1,10 +1,10 @@
 //! Endpoints for `qr` and `push` token apps: `/validate/pair`, `accept_transaction` and `reject_transaction`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Param, TRANSACTION, Text, required, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, Param, TRANSACTION, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome, false_status};
-use tessera_core::decide::login::phone::{LinotpPushResponse, Pair};
+use tessera_core::decide::login::phone_app::{LinotpPushResponse, Pair};
 
 use super::response::login_failed;
 

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{
-    self, Members, NO_DETAIL, QrFormat, Reply, ReplyOutcome, URL_WIDTH, image_tag, qr_reply,
+    self, Members, NO_DETAIL, QR_WIDTH, QrFormat, Reply, ReplyOutcome, image_tag, qr_reply,
 };
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::authorize::LoginDetail;
@@ -44,9 +44,9 @@ impl<'a> From<&'a Attribute> for Member<'a> {
     fn from(attribute: &'a Attribute) -> Self {
         match attribute {
             Attribute::Text(text) => Self::Text(text),
-            Attribute::Code(url) => Self::Code { value: url, img: image_tag(url, Some(URL_WIDTH), None) },
+            Attribute::Code(url) => Self::Code { value: url, img: image_tag(url, Some(QR_WIDTH), None) },
             Attribute::Seed(url) => {
-                Self::Code { value: url.expose(), img: image_tag(url.expose(), Some(URL_WIDTH), None) }
+                Self::Code { value: url.expose(), img: image_tag(url.expose(), Some(QR_WIDTH), None) }
             }
             Attribute::Json(text) => Self::Json(serde_json::from_str(text).unwrap_or_default()),
         }
@@ -172,7 +172,7 @@ fn render_with_detail<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrO
                 .unwrap_or_else(|| render_challenge(value, challenge, verdict)),
         );
     }
-    match detail::members(verdict) {
+    match detail::from_verdict(verdict) {
         Some(members) => Some(reply::success(value, 0, Some(members))),
         None => {
             verdict.auth_info.as_ref().map(|auth_info| reply::success(value, 0, Some(AuthInfo { auth_info })))
@@ -182,7 +182,7 @@ fn render_with_detail<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrO
 
 fn render_challenge<V: Serialize>(value: V, challenge: &ChallengeReply, verdict: &Verdict) -> Reply {
     let failure = verdict.detail.as_ref().filter(|detail| matches!(detail, LoginDetail::Failure(_)));
-    let failure = detail::merged(Vec::new(), failure);
+    let failure = detail::merge_fields(Vec::new(), failure);
     reply::success(value, 0, Some(CheckDetail { challenge: challenge.into(), failure }))
 }
 
@@ -213,7 +213,7 @@ impl<'a> From<&'a ChallengeReply> for IssuedChallenges<'a> {
 }
 
 /// Returns the `detail` fields that describe a challenge.
-pub(crate) fn challenge_members(challenge: &ChallengeReply) -> serde_json::Map<String, Value> {
+pub(crate) fn challenge_fields(challenge: &ChallengeReply) -> serde_json::Map<String, Value> {
     let Ok(Value::Object(members)) = serde_json::to_value(IssuedChallenges::from(challenge)) else {
         return serde_json::Map::new();
     };

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, USER, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
 use tessera_core::decide::login::validate::{CheckSaml, SamlVerdict};
 
 use super::check::{self, OPTIONS};
+use super::push_wait::{self, PhoneConfirmation};
 use super::response::{login_failed, render_as};
-use super::wait::{self, PhoneConfirmation};
 
 #[derive(Serialize, JsonSchema)]
 struct Value {
@@ -42,7 +42,7 @@ pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
 
 async fn run(call: &Call, request: CheckSaml) -> Result<SamlVerdict, Failure> {
     let result = call.run(request).await?;
-    match wait::for_phone(call, &result.verdict).await? {
+    match push_wait::await_phone(call, &result.verdict).await? {
         PhoneConfirmation::NotRequired => Ok(result),
         PhoneConfirmation::Confirmed(check) => call.run(CheckSaml(*check)).await,
         PhoneConfirmation::Unconfirmed => Ok(SamlVerdict::default()),

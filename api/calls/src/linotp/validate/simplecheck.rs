@@ -3,7 +3,7 @@
 use std::convert::identity;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, USER};
+use tessera_api_http::endpoint_doc::{Content, Doc, USER};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::validate::{Check, Verdict};

@@ -1,7 +1,7 @@
 //! `ANY /validate/smspin`: sends an SMS if the PIN is correct.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, USER, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
 use tessera_core::decide::login::validate::{Check, Verdict};

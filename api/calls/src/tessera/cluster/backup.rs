@@ -10,7 +10,7 @@ use bytes::Bytes;
 use http::HeaderValue;
 use hyper::body::{Body as HttpBody, Frame};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_node::backup::{BackupStream, StartBackupError};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Number, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::cluster::rotate_key;
@@ -63,7 +63,7 @@ fn render(status: &KeyStatus) -> Status {
     let held: BTreeMap<KeyId, &str> =
         status.nodes.values().flatten().flatten().map(|(id, check)| (*id, check.as_str())).collect();
     let found = &status.usage;
-    let needed: BTreeSet<KeyId> = found.needed().chain(status.current).collect();
+    let needed: BTreeSet<KeyId> = found.required_keys().chain(status.current).collect();
     let ids: BTreeSet<KeyId> = held
         .keys()
         .chain(found.sealed.keys())
@@ -86,7 +86,7 @@ fn render(status: &KeyStatus) -> Status {
     };
     Status {
         current: status.current.map(|id| id.0),
-        stale: status.stale(),
+        stale: status.stale_count(),
         keys: ids.iter().map(key).collect(),
         nodes: status.nodes.iter().map(node_keys).collect(),
     }

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Number, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::cluster::membership::AuditClusterCommand;
+use tessera_core::decide::cluster::node_registry::AuditClusterCommand;
 
 #[derive(Serialize, JsonSchema)]
 struct SnapshotStarted {

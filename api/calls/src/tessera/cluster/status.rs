@@ -4,7 +4,7 @@ use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, value};
+use tessera_api_http::endpoint_doc::{Doc, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_node::MembershipState;

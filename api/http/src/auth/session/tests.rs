@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use http::header::{COOKIE, HeaderValue};
 use tessera_core::record::{IndexKey, Key, Record, RevocationV1};
-use tessera_core::state::{Slot, TokenStep};
+use tessera_core::state::{Slot, TokenScanVisitor};
 use tessera_core::txn::Revision;
 
 use super::*;
@@ -32,7 +32,7 @@ impl StateRead for Revoked {
         0
     }
     fn scan(&self, _: &Key, _: &mut dyn FnMut(&Key, &Slot) -> ControlFlow<()>) {}
-    fn tokens<'s>(&'s self, _: &str, _: TokenStep<'_, 's>) {}
+    fn tokens<'s>(&'s self, _: &str, _: TokenScanVisitor<'_, 's>) {}
     fn time(&self) -> UnixMillis {
         NOW
     }
@@ -68,8 +68,8 @@ fn headers(issued: &IssuedSession, csrf: Option<&str>) -> HeaderMap {
 }
 
 #[track_caller]
-fn accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &Revoked) -> bool {
-    match (RequestCredentials { method, headers, form_csrf, legacy: None }).check(state, KEY, NOW) {
+fn is_accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &Revoked) -> bool {
+    match (RequestCredentials { method, headers, form_csrf, legacy_id: None }).check(state, KEY, NOW) {
         Ok(session) => session.claims.administrator() == admin(),
         Err(InvalidToken) => false,
     }
@@ -78,16 +78,21 @@ fn accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state
 #[test]
 fn unsafe_methods_require_the_csrf_token() {
     let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
-    let nothing = Revoked(None);
+    let no_revocations = Revoked(None);
     let bare = headers(&issued, None);
-    assert!(accepted(&Method::GET, &bare, None, &nothing));
-    assert!(!accepted(&Method::POST, &bare, None, &nothing));
-    assert!(!accepted(&Method::DELETE, &bare, None, &nothing));
-    assert!(accepted(&Method::POST, &headers(&issued, Some(&issued.csrf)), None, &nothing));
-    assert!(accepted(&Method::POST, &bare, Some(&issued.csrf), &nothing));
-    assert!(!accepted(&Method::POST, &headers(&issued, Some("wrong")), Some(&issued.csrf), &nothing));
-    assert!(!accepted(&Method::POST, &bare, Some(""), &nothing));
-    assert!(!accepted(&Method::GET, &HeaderMap::new(), None, &nothing));
+    assert!(is_accepted(&Method::GET, &bare, None, &no_revocations));
+    assert!(!is_accepted(&Method::POST, &bare, None, &no_revocations));
+    assert!(!is_accepted(&Method::DELETE, &bare, None, &no_revocations));
+    assert!(is_accepted(&Method::POST, &headers(&issued, Some(&issued.csrf)), None, &no_revocations));
+    assert!(is_accepted(&Method::POST, &bare, Some(&issued.csrf), &no_revocations));
+    assert!(!is_accepted(
+        &Method::POST,
+        &headers(&issued, Some("wrong")),
+        Some(&issued.csrf),
+        &no_revocations
+    ));
+    assert!(!is_accepted(&Method::POST, &bare, Some(""), &no_revocations));
+    assert!(!is_accepted(&Method::GET, &HeaderMap::new(), None, &no_revocations));
 }
 
 /// Version 0.1.0 knows only the common cookie names, and leaves the others as they are.
@@ -101,7 +106,7 @@ fn newest_session_wins_for_all_methods() {
         let mut headers = headers(second, Some(&newer.csrf));
         headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={}", first.token)).unwrap());
         for method in [Method::GET, Method::POST] {
-            assert!(accepted(&method, &headers, None, &Revoked(None)), "{method}");
+            assert!(is_accepted(&method, &headers, None, &Revoked(None)), "{method}");
         }
     }
 }
@@ -132,8 +137,8 @@ fn revalidation_fills_in_missing_claims() {
 fn a_revoked_session_is_refused() {
     let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
     let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-    assert!(!accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some(claims.jti))));
-    assert!(accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some("other".to_owned()))));
+    assert!(!is_accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some(claims.jti))));
+    assert!(is_accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some("other".to_owned()))));
 }
 
 #[test]

@@ -6,9 +6,9 @@ use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
+use tessera_core::decide::admins::local_accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
-use tessera_core::decide::admins::permissions::AdminView;
+use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
@@ -37,16 +37,16 @@ const READ_ONLY_RIGHTS: [&str; 5] =
 
 /// `ANY /manage/administrators`.
 pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
-    let about =
+    let username =
         call.params.text("username").or(call.params.text("about")).unwrap_or_default().trim().to_owned();
     let Some(action) = call.params.owned("action") else {
-        let ask = call.params.text("ask").map(Dialog::parse).unwrap_or_default();
-        return render_page(&call, ask, &about, None).await;
+        let dialog = call.params.text("ask").map(Dialog::parse).unwrap_or_default();
+        return render_page(&call, dialog, &username, None).await;
     };
-    match run_action(&mut call, &action, &about).await {
+    match run_action(&mut call, &action, &username).await {
         Ok(reply) => Ok(reply),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, Dialog::parse(&action), &about, Some(message(&refusal))).await
+            render_page(&call, Dialog::parse(&action), &username, Some(message(&refusal))).await
         }
         Err(other) => Err(other),
     }
@@ -58,15 +58,15 @@ fn own_login(call: &Call) -> Option<&str> {
     own.map(|own| own.login.as_str())
 }
 
-async fn run_action(call: &mut Call, action: &str, description: &str) -> Result<Reply, Failure> {
-    let login = Some(description.to_owned()).filter(|login| !login.is_empty());
+async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Reply, Failure> {
+    let login = Some(username.to_owned()).filter(|login| !login.is_empty());
     let password = call.params.take_secret("password");
-    let what = match action {
+    let flash_action = match action {
         "add" => {
             call.run_as("admins/add", AddAdmin { login, password }).await?;
             "create"
         }
-        "password" if own_login(call) == Some(description) => {
+        "password" if own_login(call) == Some(username) => {
             return Err(Refusal::Other(
                 "changing your own password requires the current password".to_owned(),
             )
@@ -90,7 +90,7 @@ async fn run_action(call: &mut Call, action: &str, description: &str) -> Result<
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
-    Ok(Flash { action: what, subject: description, count: 1 }.redirect_to(PAGE))
+    Ok(Flash { action: flash_action, subject: username, count: 1 }.redirect_to(PAGE))
 }
 
 /// Starts a new session, because changing the password ended the current one.
@@ -108,22 +108,22 @@ async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<
 
 async fn render_page(
     call: &Call,
-    ask: Dialog,
-    description: &str,
+    dialog: Dialog,
+    username: &str,
     problem: Option<String>,
 ) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     // Any administrator may change their own password.
-    let sees_all = ask != Dialog::OwnPassword || ctx.may("system/read");
-    let (locals, resolvers) = match sees_all {
+    let show_lists = dialog != Dialog::OwnPassword || ctx.may("system/read");
+    let (locals, resolvers) = match show_lists {
         true => (local_admins(call).await?, admin_resolvers(call, &ctx).await?),
         false => (Vec::new(), Vec::new()),
     };
     let page = AdministratorsPage {
         locals: &locals,
         resolvers: &resolvers,
-        dialog: ask,
-        username: description,
+        dialog,
+        username,
         problem: problem.as_deref(),
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
@@ -153,7 +153,7 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
         let caller = Caller { administrator, ..call.caller.clone() };
         let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
         let is_own = own_login(call) == Some(&login);
-        locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_own });
+        locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_caller: is_own });
     }
     Ok(locals)
 }
@@ -167,20 +167,22 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
     let token_actions = |all: &BTreeSet<String>| -> Vec<String> {
         all.iter().filter(|right| right.starts_with("admin/")).cloned().collect()
     };
-    let everywhere = token_actions(&rights.any_realm);
-    let somewhere: Vec<(&RealmName, Vec<String>)> = rights
-        .in_realm
+    let global_actions = token_actions(&rights.any_realm);
+    let realm_actions: Vec<(&RealmName, Vec<String>)> = rights
+        .by_realm
         .iter()
         .map(|(realm, all)| (realm, token_actions(all)))
         .filter(|(realm, all)| realm.as_str() != ADMIN_REALM && !all.is_empty())
         .collect();
-    let mut all = everywhere.iter().chain(somewhere.iter().flat_map(|(_, all)| all));
+    let mut all = global_actions.iter().chain(realm_actions.iter().flat_map(|(_, all)| all));
     AdminRights {
         full_access: SCOPES.into_iter().all(has_all),
         read_only: all.all(|right| READ_ONLY_RIGHTS.contains(&right.as_str())),
-        tokens: match (everywhere.is_empty(), somewhere.is_empty()) {
+        tokens: match (global_actions.is_empty(), realm_actions.is_empty()) {
             (false, _) => TokenAccess::Everywhere,
-            (true, false) => TokenAccess::In(somewhere.iter().map(|(realm, _)| realm.to_string()).collect()),
+            (true, false) => {
+                TokenAccess::In(realm_actions.iter().map(|(realm, _)| realm.to_string()).collect())
+            }
             (true, true) => TokenAccess::NoRealms,
         },
         can_edit_settings: has("system/write"),
@@ -196,7 +198,7 @@ async fn admin_resolvers(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminRes
     if specs.is_empty() {
         return Ok(Vec::new());
     }
-    let may_view = ctx.rights.has_in("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
+    let may_view = ctx.rights.has_in_realms("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
     let found = match may_view {
         true => {
             let request = FindUsers { text: String::new(), realm: Some(ADMIN_REALM.to_owned()) };
@@ -212,16 +214,16 @@ fn admin_resolver(spec: &ResolverSpec, found: Option<&UserSearchResult>) -> Admi
     let Some(found) = found else {
         return AdminResolver { name, is_reachable: true, users: Vec::new(), total: None };
     };
-    let user_count = found.users.iter().filter(|user| user.owner.resolver == *spec);
-    let total = u64::try_from(user_count.clone().count()).unwrap_or(u64::MAX);
-    let named = user_count.take(MAX_LISTED_USERS).map(|user| {
+    let matching_users = found.users.iter().filter(|user| user.owner.resolver == *spec);
+    let total = u64::try_from(matching_users.clone().count()).unwrap_or(u64::MAX);
+    let names = matching_users.take(MAX_LISTED_USERS).map(|user| {
         let field = |name: &str| user.entry.attributes.get(name).map_or("", String::as_str);
         let login = user.entry.login.clone();
         (full_name(field("givenname"), field("surname"), &login), login)
     });
     AdminResolver {
         is_reachable: !found.unavailable.contains(&name),
-        users: named.collect(),
+        users: names.collect(),
         total: Some(total),
         name,
     }
@@ -234,7 +236,7 @@ mod tests {
     fn rights(realm: &[&str], global: &[&str]) -> AdminView {
         let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
         AdminView {
-            in_realm: [(RealmName::from("lab"), set(realm)), (RealmName::from("office"), BTreeSet::new())]
+            by_realm: [(RealmName::from("lab"), set(realm)), (RealmName::from("office"), BTreeSet::new())]
                 .into(),
             global: set(global),
             ..AdminView::default()
@@ -243,9 +245,14 @@ mod tests {
 
     #[test]
     fn summarizes_rights() {
-        let some = summarize_rights(&rights(&["admin/show", "admin/enable"], &["audit/view"]));
-        assert_eq!(some.tokens, TokenAccess::In(vec!["lab".to_owned()]));
-        assert!(some.can_view_audit_log && !some.read_only && !some.full_access && !some.can_edit_settings);
+        let summary = summarize_rights(&rights(&["admin/show", "admin/enable"], &["audit/view"]));
+        assert_eq!(summary.tokens, TokenAccess::In(vec!["lab".to_owned()]));
+        assert!(
+            summary.can_view_audit_log
+                && !summary.read_only
+                && !summary.full_access
+                && !summary.can_edit_settings
+        );
         assert!(summarize_rights(&rights(&["admin/show"], &[])).read_only);
         assert_eq!(summarize_rights(&rights(&[], &[])).tokens, TokenAccess::NoRealms);
     }

@@ -110,7 +110,7 @@ fn join_list(language: Language, all: &[String]) -> String {
 pub(crate) struct LocalAdmin {
     pub(crate) login: String,
     pub(crate) rights: AdminRights,
-    pub(crate) is_own: bool,
+    pub(crate) is_caller: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -167,7 +167,7 @@ impl AdministratorsPage<'_> {
                     (language.say("Local administrators can sign in even when all resolvers are down, so the last one cannot be removed.",
                         "Lokale Administratoren können sich auch anmelden, wenn kein Resolver erreichbar ist. Der \
                          letzte lässt sich daher nicht entfernen.")) " "
-                    (language.say("Their permissions are set by ", "Ihre Berechtigungen ergeben sich aus ")) (policies(language)) "."
+                    (language.say("Their permissions are set by ", "Ihre Berechtigungen ergeben sich aus ")) (policy_links(language)) "."
                 }
             }
         }
@@ -181,11 +181,11 @@ impl AdministratorsPage<'_> {
             li {
                 (Icon::People)
                 div {
-                    h3 { (local.login) @if local.is_own { " " span.soft { (language.say("that’s you", "das sind Sie")) } } }
+                    h3 { (local.login) @if local.is_caller { " " span.soft { (language.say("that’s you", "das sind Sie")) } } }
                     p.soft { (local.rights.sentence(language)) }
                 }
                 div.buttons {
-                    @if local.is_own {
+                    @if local.is_caller {
                         (ask("", "own", language.say("Change password…", "Passwort ändern…")))
                     } @else if self.may_write {
                         (ask("", "password", language.say("Reset password…", "Neues Passwort…")))
@@ -214,7 +214,7 @@ impl AdministratorsPage<'_> {
                     ul.card.items.lines { @for resolver in self.resolvers { (resolver.render(language)) } }
                     p.soft.small {
                         (language.say("The resolver checks their passwords. Their permissions are set by ",
-                            "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus ")) (policies(language)) "."
+                            "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus ")) (policy_links(language)) "."
                     }
                 }
             }
@@ -231,7 +231,7 @@ impl AdministratorsPage<'_> {
                     "Without policies, every administrator has full access.",
                     "Ohne Richtlinien hat jeder Administrator Vollzugriff.",
                 ),
-                html! { (login(language, username)) (new_password(language, false)) },
+                html! { (username_field(language, username)) (new_password(language, false)) },
                 "main",
                 "add",
                 language.say("Add", "Hinzufügen"),
@@ -278,7 +278,7 @@ impl AdministratorsPage<'_> {
     }
 
     fn removal_warning(&self, language: Language) -> &'static str {
-        if self.locals.iter().any(|local| local.is_own && local.login == self.username) {
+        if self.locals.iter().any(|local| local.is_caller && local.login == self.username) {
             language.say(
                 "This is your own account. You will be signed out immediately.",
                 "Das ist Ihr eigenes Konto. Sie werden sofort abgemeldet.",
@@ -321,7 +321,7 @@ impl AdminResolver {
     }
 }
 
-fn policies(language: Language) -> Markup {
+fn policy_links(language: Language) -> Markup {
     html! {
         a href="/manage/policies?scope=admin" { (language.say("admin policies", "Admin-Richtlinien")) }
         (language.say(" and ", " und "))
@@ -329,7 +329,7 @@ fn policies(language: Language) -> Markup {
     }
 }
 
-fn login(language: Language, value: &str) -> Markup {
+fn username_field(language: Language, value: &str) -> Markup {
     let input = html! {
         input.input name="username" id="username" value=(value) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
     };
@@ -343,9 +343,9 @@ fn old_password(language: Language) -> Markup {
     field("old_password", language.say("Current password", "Aktuelles Passwort"), "", None, &input)
 }
 
-fn new_password(language: Language, is_first: bool) -> Markup {
+fn new_password(language: Language, has_focus: bool) -> Markup {
     let input = html! {
-        input.input type="password" name="password" id="password" minlength="8" autocomplete="new-password" autofocus[is_first];
+        input.input type="password" name="password" id="password" minlength="8" autocomplete="new-password" autofocus[has_focus];
     };
     let help = language.say("At least 8 characters.", "Mindestens 8 Zeichen.");
     field("password", language.say("New password", "Neues Passwort"), help, None, &input)
@@ -358,7 +358,7 @@ mod tests {
     #[test]
     fn describes_rights_in_one_sentence() {
         let realms = |names: &[&str]| TokenAccess::In(names.iter().map(|name| (*name).to_owned()).collect());
-        for (powers, english, german) in [
+        for (rights, english, german) in [
             (
                 AdminRights { full_access: true, ..AdminRights::default() },
                 "Has full access.",
@@ -386,8 +386,8 @@ mod tests {
             ),
             (AdminRights::default(), "Has no permissions.", "Hat keine Berechtigungen."),
         ] {
-            assert_eq!(powers.sentence(Language::English), english);
-            assert_eq!(powers.sentence(Language::German), german);
+            assert_eq!(rights.sentence(Language::English), english);
+            assert_eq!(rights.sentence(Language::German), german);
         }
     }
 }

@@ -10,7 +10,7 @@ use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, REALM, Re
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
 
-use super::view::{ApiKeysPage, Dialog, Draft, Expiry, Key, created};
+use super::view::{ApiKeysPage, Dialog, Draft, Expiry, Key, new_key_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
@@ -28,18 +28,18 @@ const DEFAULT_LIFETIME_DAYS: &str = "90";
 /// `ANY /manage/keys`.
 pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
     let name = call.params.owned("name").or(call.params.owned("about")).unwrap_or_default();
-    let ask = match call.params.text("action").or(call.params.text("ask")) {
+    let dialog = match call.params.text("action").or(call.params.text("ask")) {
         Some("create") => Dialog::Create(draft(&call.params)),
         Some("revoke") => Dialog::Revoke(name.clone()),
         Some(_) | None => Dialog::Closed,
     };
     if !call.params.has("action") {
-        return render_page(&call, &ask, None).await;
+        return render_page(&call, &dialog, None).await;
     }
-    match run_action(&call, &ask).await {
+    match run_action(&call, &dialog).await {
         Ok(reply) => Ok(reply),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, &ask, Some(message(&refusal))).await
+            render_page(&call, &dialog, Some(message(&refusal))).await
         }
         Err(other) => Err(other),
     }
@@ -55,19 +55,19 @@ fn draft(params: &Params) -> Draft {
     }
 }
 
-async fn run_action(call: &Call, ask: &Dialog) -> Result<Reply, Failure> {
-    match ask {
+async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
+    match dialog {
         Dialog::Create(draft) => {
             let days = call.params.number::<u64>("days")?;
-            let only_reads = if draft.read_only { ":read" } else { "" };
+            let suffix = if draft.read_only { ":read" } else { "" };
             let request = CreateApiKey {
                 name: Some(draft.name.clone()),
-                scopes: draft.scopes.iter().map(|scope| format!("{scope}{only_reads}")).collect(),
+                scopes: draft.scopes.iter().map(|scope| format!("{scope}{suffix}")).collect(),
                 lifetime: days.map(|days| days.saturating_mul(DAY)),
             };
             let new = call.run_as("admins/keys/create", request).await?;
             let ctx = AdminContext::open(call, Section::Settings).await?;
-            let page = created(ctx.language, &draft.name, new.key.expose());
+            let page = new_key_page(ctx.language, &draft.name, new.key.expose());
             Ok(ctx.page(Tab::Keys.name(ctx.language), &page, None))
         }
         Dialog::Revoke(name) => {
@@ -80,7 +80,7 @@ async fn run_action(call: &Call, ask: &Dialog) -> Result<Reply, Failure> {
     }
 }
 
-async fn render_page(call: &Call, ask: &Dialog, problem: Option<String>) -> Result<Reply, Failure> {
+async fn render_page(call: &Call, dialog: &Dialog, problem: Option<String>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let may_view = ctx.may("audit/view");
     let mut keys = Vec::new();
@@ -99,7 +99,7 @@ async fn render_page(call: &Call, ask: &Dialog, problem: Option<String>) -> Resu
     let page = ApiKeysPage {
         keys: &keys,
         lookback_days: may_view.then_some(LOOKBACK_DAYS),
-        dialog: ask,
+        dialog,
         problem: problem.as_deref(),
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,

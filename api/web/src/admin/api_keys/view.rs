@@ -115,8 +115,8 @@ impl ApiKeysPage<'_> {
                 (Tab::Keys.links(language))
                 @match self.dialog {
                     Dialog::Closed => { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } }
-                    Dialog::Create(draft) => { (self.create(language, draft)) }
-                    Dialog::Revoke(name) => { (self.revoke(language, name)) }
+                    Dialog::Create(draft) => { (self.create_dialog(language, draft)) }
+                    Dialog::Revoke(name) => { (self.revoke_dialog(language, name)) }
                 }
                 @if self.keys.is_empty() {
                     @if !has_dialog {
@@ -128,7 +128,7 @@ impl ApiKeysPage<'_> {
                         }
                     }
                 } @else {
-                    ul.card.items.lines { @for key in self.keys { (self.key(language, key)) } }
+                    ul.card.items.lines { @for key in self.keys { (self.key_row(language, key)) } }
                     p.soft.small { (language.say("Policies treat a key as an administrator with the same name.",
                         "Richtlinien behandeln einen Schlüssel wie einen gleichnamigen Administrator.")) }
                 }
@@ -136,7 +136,7 @@ impl ApiKeysPage<'_> {
         }
     }
 
-    fn key(&self, language: Language, key: &Key) -> Markup {
+    fn key_row(&self, language: Language, key: &Key) -> Markup {
         html! {
             li {
                 (Icon::Key)
@@ -152,7 +152,7 @@ impl ApiKeysPage<'_> {
                         }
                     }
                 }
-                (key.state(language))
+                (key.expiry_badge(language))
                 @if self.may_write {
                     (button("stop", &format!("{PAGE}?ask=revoke&about={}", url_encode(&key.name)), None, language.say("Revoke…", "Widerrufen…")))
                 }
@@ -160,7 +160,7 @@ impl ApiKeysPage<'_> {
         }
     }
 
-    fn create(&self, language: Language, draft: &Draft) -> Markup {
+    fn create_dialog(&self, language: Language, draft: &Draft) -> Markup {
         let say = |[english, german]: [&'static str; 2]| language.say(english, german);
         let lifetimes = LIFETIMES.map(|(days, text)| (days, say(text)));
         let name = html! {
@@ -190,7 +190,7 @@ impl ApiKeysPage<'_> {
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 
-    fn revoke(&self, language: Language, name: &str) -> Markup {
+    fn revoke_dialog(&self, language: Language, name: &str) -> Markup {
         let content = html! {
             h2 { (say!(language, "Revoke {name}?", "{name} widerrufen?")) }
             p.soft { (language.say("Applications that use this key lose access immediately. This cannot be undone.",
@@ -208,23 +208,23 @@ impl ApiKeysPage<'_> {
 }
 
 impl Key {
-    fn state(&self, language: Language) -> Markup {
-        let Some(ends) = &self.expires_at else {
+    fn expiry_badge(&self, language: Language) -> Markup {
+        let Some(expires_at) = &self.expires_at else {
             return html! { span.soft { (language.say("Never expires", "Unbefristet")) } };
         };
-        let (style, before) = match self.expiry {
+        let (style, prefix) = match self.expiry {
             Expiry::NotSoon => {
-                return html! { span.soft { (language.say("Until ", "Bis ")) (ends.short(language)) } };
+                return html! { span.soft { (language.say("Until ", "Bis ")) (expires_at.short(language)) } };
             }
             Expiry::Soon => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),
             Expiry::Expired => (StatusStyle::Error, language.say("Expired ", "Abgelaufen ")),
         };
-        style.badge(&html! { (before) (ends.short(language)) })
+        style.badge(&html! { (prefix) (expires_at.short(language)) })
     }
 }
 
 /// Renders a newly created key. This is the only time that the key is shown.
-pub(crate) fn created(language: Language, name: &str, key: &str) -> Markup {
+pub(crate) fn new_key_page(language: Language, name: &str, key: &str) -> Markup {
     let note = Note {
         tone: Tone::Success,
         title: &say!(language, "API key {name}", "API-Schlüssel {name}"),
@@ -251,7 +251,7 @@ mod tests {
 
     #[test]
     fn shows_new_key_exactly_once() {
-        let page = created(Language::English, "deploy", "tsk.deploy.secret").0;
+        let page = new_key_page(Language::English, "deploy", "tsk.deploy.secret").0;
         assert_eq!(page.matches("tsk.deploy.secret").count(), 1);
     }
 }

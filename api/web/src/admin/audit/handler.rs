@@ -9,10 +9,10 @@ use tessera_core::audit::search::Query;
 use tessera_core::time::UnixMillis;
 use tessera_node::audit::AuditLogRow;
 
-use super::events;
+use super::recent_events;
 use super::view::{AuditPage, Row};
 use crate::admin::context::AdminContext;
-use crate::components::event::EventKind;
+use crate::components::audit_event::EventKind;
 use crate::components::pager::{Pager, page_number};
 use crate::layout::Section;
 
@@ -49,7 +49,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 fn to_row(call: &Call, AuditLogRow { number, row, proven }: AuditLogRow) -> Row {
-    let event = events::event(call, AuditLogRow { number, row: row.clone(), proven });
+    let event = recent_events::event(call, AuditLogRow { number, row: row.clone(), proven });
     let (actor, target) = actor_and_target(&row, &event.kind);
     Row {
         number,
@@ -75,7 +75,7 @@ fn actor_and_target(row: &AuditRowV1, kind: &EventKind) -> (String, String) {
     if !is_call || row.administrator.is_empty() {
         return (if row.user.is_empty() { String::new() } else { user }, row.serial.to_string());
     }
-    let by = events::login_of(&row.administrator).to_owned();
+    let actor = recent_events::login_of(&row.administrator).to_owned();
     // For a failure, show the reason. The target is still visible in the details.
     let target = match (row.success, &*row.serial) {
         (true, "") if row.info.is_empty() => user,
@@ -83,5 +83,5 @@ fn actor_and_target(row: &AuditRowV1, kind: &EventKind) -> (String, String) {
         (true, serial) if row.user.is_empty() => serial.to_owned(),
         (true, serial) => format!("{serial}, {user}"),
     };
-    (by, target)
+    (actor, target)
 }

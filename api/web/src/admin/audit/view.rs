@@ -3,11 +3,11 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_api_ops::audit::search::{EventFilter, Search, TimeFilter};
+use tessera_api_ops::audit::search_form::{EventFilter, Search, TimeFilter};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::search::timestamp;
 
-use crate::components::event::EventKind;
+use crate::components::audit_event::EventKind;
 use crate::components::form::{dropdown, url_encode};
 use crate::components::pager::Pager;
 use crate::components::status::StatusStyle;
@@ -52,7 +52,7 @@ impl Row {
     }
 
     /// Renders the local time. The seconds come from UTC, since zone offsets are whole minutes.
-    fn clock(&self) -> Markup {
+    fn time_of_day(&self) -> Markup {
         let Timestamp { exact, hour, minute, .. } = &self.timestamp;
         let seconds = exact.get(17..19).unwrap_or("00");
         html! { time datetime=(exact) title=(exact) { (format!("{hour:02}:{minute:02}")) span.soft { ":" (seconds) } } }
@@ -140,9 +140,9 @@ impl AuditPage<'_> {
 
     fn buttons(&self, language: Language) -> Markup {
         // The endpoint includes read-only events by default.
-        let preview = if self.search.include_reads { "" } else { "looked=false&" };
+        let reads_param = if self.search.include_reads { "" } else { "looked=false&" };
         let export = format!(
-            "/audit/search?{}{preview}outform=csv&headers=true&sortorder=desc",
+            "/audit/search?{}{reads_param}outform=csv&headers=true&sortorder=desc",
             self.search.query(self.search.events)
         );
         html! {
@@ -185,8 +185,8 @@ fn day_section(language: Language, rows: &[Row]) -> Markup {
                 }
             }
             ol.trail {
-                @for equal in rows.chunk_by(Row::repeats) {
-                    @match equal {
+                @for group in rows.chunk_by(Row::repeats) {
+                    @match group {
                         [only] => (single_row(language, only)),
                         several => (collapsed_rows(language, several)),
                     }
@@ -201,7 +201,7 @@ fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
     let label = row.kind.label(language);
     html! {
         summary {
-            (row.clock())
+            (row.time_of_day())
             span.who { (row.actor) }
             span.what {
                 (row.kind.style().badge(&label))
@@ -298,13 +298,13 @@ mod tests {
 
     use super::*;
 
-    fn row(at: u64, what: EventKind, serial: &str) -> Row {
+    fn row(at: u64, kind: EventKind, serial: &str) -> Row {
         let exact = format!("2026-12-17T16:20:{:02}.000+00:00", at % 60);
         Row {
             number: at,
             at,
             timestamp: Timestamp { exact, day: Day::Today, hour: 17, minute: 20 },
-            kind: what,
+            kind,
             actor: "alice@office".to_owned(),
             target: serial.to_owned(),
             client: "10.0.0.1".to_owned(),

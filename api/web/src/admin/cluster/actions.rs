@@ -7,7 +7,7 @@ use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
 use tessera_api_ops::cluster::{self, leave_cluster, node_param, remove_node};
-use tessera_core::decide::cluster::membership::AuditClusterCommand;
+use tessera_core::decide::cluster::node_registry::AuditClusterCommand;
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 
@@ -33,8 +33,8 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/transfer");
     let node = node_param(&call)?;
-    let handed_over = cluster::transfer_leadership(&call, node).await.map(drop);
-    report_result(&call, handed_over, "lead", node).await
+    let result = cluster::transfer_leadership(&call, node).await.map(drop);
+    report_result(&call, result, "lead", node).await
 }
 
 /// `POST /manage/cluster/snapshot`: triggers a snapshot on a node.
@@ -49,36 +49,37 @@ pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
 
 /// `POST /manage/cluster/compare`: compares the data of all nodes.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
-    let compared = call.shared.node.store().compare_states(COMPARE_TIMEOUT).await.map_err(RunError::from)?;
-    let (mut answered, mut unreachable) = (Vec::new(), 0);
-    for state in compared {
+    let comparisons =
+        call.shared.node.store().compare_states(COMPARE_TIMEOUT).await.map_err(RunError::from)?;
+    let (mut results, mut unreachable) = (Vec::new(), 0);
+    for state in comparisons {
         match state.checkpoint {
-            Some(_) => answered.push(state.equal),
+            Some(_) => results.push(state.equal),
             None => unreachable += 1,
         }
     }
     // The cluster page shows which nodes have diverged.
-    if answered.contains(&false) {
+    if results.contains(&false) {
         return Ok(see_other(PAGE));
     }
-    let about = match unreachable {
+    let subject = match unreachable {
         0 => call.page_request.language.say("All nodes", "Alle Knoten"),
         _ => call.page_request.language.say("All reachable nodes", "Alle erreichbaren Knoten"),
     };
-    Ok(Flash { action: "compare", subject: about, count: 1 }.redirect_to(PAGE))
+    Ok(Flash { action: "compare", subject, count: 1 }.redirect_to(PAGE))
 }
 
 /// Redirects with a flash message on success, or renders the page with the error.
 async fn report_result(
     call: &Call,
-    done: Result<(), Failure>,
-    description: &str,
+    result: Result<(), Failure>,
+    action: &str,
     node: u64,
 ) -> Result<Reply, Failure> {
-    match done {
+    match result {
         Ok(()) => {
             let target = say!(call.page_request.language, "Node {node}", "Knoten {node}");
-            Ok(Flash { action: description, subject: &target, count: 1 }.redirect_to(PAGE))
+            Ok(Flash { action, subject: &target, count: 1 }.redirect_to(PAGE))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(call, Some(&message(&refusal))).await

@@ -9,25 +9,25 @@ use tessera_core::time::UnixMillis;
 use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
 use tessera_node::backup::{self, BackupSecret, StartBackupError};
 
-use super::confirm::{BackupForm, BackupProblem};
+use super::dialogs::{BackupForm, BackupProblem};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
 const OCTET_STREAM: HeaderValue = HeaderValue::from_static("application/octet-stream");
 
 pub(crate) fn passphrase_form(ctx: &AdminContext, problem: Option<BackupProblem>) -> Reply {
-    let question = BackupForm { min_length: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
-    ctx.page(ctx.language.say("Back up now", "Jetzt sichern"), &question.render(ctx.language), None)
+    let form = BackupForm { min_length: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
+    ctx.page(ctx.language.say("Back up now", "Jetzt sichern"), &form.render(ctx.language), None)
 }
 
 /// `POST /manage/cluster/backup`.
 pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("cluster/backup");
     let mut submitted = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
-    let (passphrase, again) = (submitted("passphrase"), submitted("again"));
+    let (passphrase, confirmation) = (submitted("passphrase"), submitted("again"));
     let problem = if passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN {
         Some(BackupProblem::TooShort)
-    } else if !constant_time_eq(passphrase.expose().as_bytes(), again.expose().as_bytes()) {
+    } else if !constant_time_eq(passphrase.expose().as_bytes(), confirmation.expose().as_bytes()) {
         Some(BackupProblem::Mismatch)
     } else {
         None

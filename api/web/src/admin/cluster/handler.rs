@@ -10,11 +10,11 @@ use tessera_api_ops::cluster;
 use tessera_core::record::IndexKey;
 use tessera_core::state::StateRead as _;
 
-use super::confirm::RemoveNodeForm;
+use super::dialogs::RemoveNodeForm;
+use super::integrity::view::Load;
 use super::nodes::handler::{ClusterView, Rights};
-use super::safety::view::Load;
 use super::view::{ClusterPage, ClusterPermissions, PAGE};
-use super::{backup, safety};
+use super::{backup, integrity};
 use crate::admin::context::AdminContext;
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
@@ -34,12 +34,12 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::fetch(&call.shared.node).await;
-    let can_decide = cluster_view.members.tolerates.is_some();
-    let is_allowed = |right: &str| can_decide && ctx.may(right);
+    let has_quorum = cluster_view.members.tolerates.is_some();
+    let is_allowed = |right: &str| has_quorum && ctx.may(right);
     // Polling skips this panel because it is the slowest.
     let safety = match call.page_request.is_fragment {
         true => None,
-        false => Some(safety::handler::collect(call, &ctx, &cluster_view).await?),
+        false => Some(integrity::handler::collect(call, &ctx, &cluster_view).await?),
     };
     let rights =
         Rights { members: is_allowed("cluster/members"), maintenance: is_allowed("cluster/maintenance") };
@@ -73,22 +73,22 @@ async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
     if !ctx.may("cluster/members") || cluster_view.members.may_remove(node).is_err() {
         return Ok(see_other(PAGE));
     }
-    let elsewhere = cluster_view.fallback_url(node);
-    let question = RemoveNodeForm { node, fallback_url: elsewhere.as_deref(), csrf: &ctx.csrf };
+    let fallback_url = cluster_view.fallback_url(node);
+    let form = RemoveNodeForm { node, fallback_url: fallback_url.as_deref(), csrf: &ctx.csrf };
     let title = ctx.language.say("Remove a node", "Knoten entfernen");
-    Ok(ctx.page(title, &question.render(ctx.language), None))
+    Ok(ctx.page(title, &form.render(ctx.language), None))
 }
 
 fn load(call: &Call) -> Load {
     let (shared, load) = (&call.shared, call.shared.metrics.load());
-    let longest = shared.settings.request_timeout;
+    let timeout = shared.settings.request_timeout;
     let waiting = shared.node.store().view().index_len(&IndexKey::Outbox);
     Load {
         node: shared.node.config().node.id,
         window: load.window,
         per_minute: load.per_minute(shared.started.elapsed()),
-        p50: load.percentile(50, longest),
-        p99: load.percentile(99, longest),
-        waiting: u64::try_from(waiting).unwrap_or(u64::MAX),
+        p50: load.percentile(50, timeout),
+        p99: load.percentile(99, timeout),
+        queued_messages: u64::try_from(waiting).unwrap_or(u64::MAX),
     }
 }

@@ -5,9 +5,9 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
 
+use super::integrity::view::{IntegrityPanel, Load};
 use super::nodes;
 use super::nodes::view::{JoiningNode, Node};
-use super::safety::view::{Load, Safety};
 use super::warning::Warning;
 use crate::components::{Icon, Note, Tone, button};
 
@@ -36,7 +36,7 @@ pub(crate) struct ClusterPage<'a> {
     pub(crate) nodes: &'a [Node],
     pub(crate) joining: &'a [JoiningNode],
     /// `None` when a script is polling for updates.
-    pub(crate) safety: Option<&'a Safety>,
+    pub(crate) safety: Option<&'a IntegrityPanel>,
     pub(crate) load: &'a Load,
     pub(crate) permissions: ClusterPermissions,
     pub(crate) csrf: &'a str,
@@ -52,7 +52,7 @@ impl QuorumStatus {
         let (all, needed) = (self.voters, self.quorum_size());
         let live = all.saturating_sub(self.unreachable.len());
         let say = |english: &str, german: &str| language.say(english, german).to_owned();
-        let answering = say!(
+        let reachability = say!(
             language,
             "Only {live} of {all} voters are reachable. A quorum requires {needed}.",
             "Nur {live} von {all} stimmberechtigten Knoten sind erreichbar. Das Quorum erfordert {needed}."
@@ -64,7 +64,7 @@ impl QuorumStatus {
                     "No quorum. Logins on this node fail.",
                     "Kein Quorum. Anmeldungen an diesem Knoten schlagen fehl.",
                 ),
-                format!("{answering} {}", self.recovery_advice(language)),
+                format!("{reachability} {}", self.recovery_advice(language)),
             ),
             Some(0) if all < 2 => (
                 if is_healthy { Tone::Info } else { Tone::Warn },
@@ -88,18 +88,20 @@ impl QuorumStatus {
                     "Degraded. One more failure loses quorum.",
                     "Beim nächsten Ausfall geht das Quorum verloren.",
                 ),
-                answering,
+                reachability,
             ),
-            Some(spare) if is_healthy => (
+            Some(tolerated) if is_healthy => (
                 Tone::Success,
-                tolerance_headline(language, spare, is_healthy),
+                tolerance_headline(language, tolerated, is_healthy),
                 say!(
                     language,
-                    "{live} voters are in sync. Logins continue with any {spare} of them down.",
-                    "{live} Knoten sind synchron. Anmeldungen sind auch beim Ausfall von {spare} Knoten möglich."
+                    "{live} voters are in sync. Logins continue with any {tolerated} of them down.",
+                    "{live} Knoten sind synchron. Anmeldungen sind auch beim Ausfall von {tolerated} Knoten möglich."
                 ),
             ),
-            Some(spare) => (Tone::Warn, tolerance_headline(language, spare, is_healthy), String::new()),
+            Some(tolerated) => {
+                (Tone::Warn, tolerance_headline(language, tolerated, is_healthy), String::new())
+            }
         }
     }
 
@@ -116,16 +118,16 @@ impl QuorumStatus {
 }
 
 fn tolerance_headline(language: Language, tolerated: usize, is_healthy: bool) -> String {
-    let begin = match is_healthy {
+    let prefix = match is_healthy {
         true => language.say("Healthy.", "Alles in Ordnung."),
         false => language.say("Running with warnings.", "In Betrieb, mit Warnungen."),
     };
     match tolerated {
-        1 => say!(language, "{begin} Tolerates 1 failure.", "{begin} Verkraftet 1 Ausfall."),
+        1 => say!(language, "{prefix} Tolerates 1 failure.", "{prefix} Verkraftet 1 Ausfall."),
         _ => say!(
             language,
-            "{begin} Tolerates {tolerated} failures.",
-            "{begin} Verkraftet {tolerated} Ausfälle."
+            "{prefix} Tolerates {tolerated} failures.",
+            "{prefix} Verkraftet {tolerated} Ausfälle."
         ),
     }
 }
@@ -177,8 +179,8 @@ mod tests {
     use super::*;
 
     fn summary_text(all: usize, unreachable: &[u64], tolerates: Option<usize>) -> (Tone, String) {
-        let votes = QuorumStatus { voters: all, unreachable: unreachable.to_vec(), tolerates };
-        let (tone, title, text) = votes.summary(Language::English, unreachable.is_empty());
+        let quorum = QuorumStatus { voters: all, unreachable: unreachable.to_vec(), tolerates };
+        let (tone, title, text) = quorum.summary(Language::English, unreachable.is_empty());
         (tone, format!("{title} {text}"))
     }
 

@@ -90,7 +90,7 @@ impl Passkey<'_> {
     }
 }
 
-pub(crate) fn codes(language: Language, serial: &str, codes: &[String], back: &str) -> Markup {
+pub(crate) fn recovery_codes_page(language: Language, serial: &str, codes: &[String], back: &str) -> Markup {
     html! {
         div.work.person {
             header.head { h1 { (language.say("Recovery codes", "Notfallcodes")) } }
@@ -102,7 +102,7 @@ pub(crate) fn codes(language: Language, serial: &str, codes: &[String], back: &s
 }
 
 /// Shows where an enrollment link was sent, or the link itself if it was not sent.
-pub(crate) fn link(
+pub(crate) fn link_page(
     language: Language,
     link: &str,
     sent_to: Option<&str>,

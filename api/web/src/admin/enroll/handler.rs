@@ -3,12 +3,12 @@
 use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
-use tessera_api_http::page::local_redirect;
+use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, svg_uri};
-use tessera_api_ops::enroll;
+use tessera_api_ops::enroll_params;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
-use tessera_core::decide::tokens::find::SerialByOtp;
+use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decide::tokens::invite::Invite;
 use tessera_core::decide::tokens::lifecycle::Assign;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenGroup};
@@ -21,7 +21,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::serial::NextSerial;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
-use super::devices::{Pairing, Passkey, codes, link};
+use super::devices::{Pairing, Passkey, link_page, recovery_codes_page};
 use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_secrets_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -36,7 +36,7 @@ const DEFAULT_DIGITS: u32 = 6;
 /// `ANY /manage/tokens/new`.
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     let action = call.params.owned("action").unwrap_or_default();
-    let done = match action.as_str() {
+    let result = match action.as_str() {
         "" => return form(&call, None).await,
         "create" => create(&mut call).await,
         "invite" => invite(&mut call).await,
@@ -45,7 +45,7 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
         "confirm" => return verify_first_code(&mut call).await,
         _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
-    match done {
+    match result {
         Ok(reply) => Ok(reply),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             form(&call, Some(&message(&refusal))).await
@@ -100,7 +100,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
 
 /// Returns an unused serial. The form posts it back, so submitting twice creates only one token.
 async fn next_serial(call: &Call, method: EnrollMethod) -> Result<String, Failure> {
-    match TokenType::find(method.code()).filter(|_| method.has_code()) {
+    match TokenType::find(method.code()).filter(|_| method.generates_codes()) {
         Some(token_type) => {
             Ok(call.run_as("admin/check_serial", NextSerial { token_type }).await?.to_string())
         }
@@ -144,7 +144,7 @@ impl Contact {
         let term = SearchTerm { field: "username".to_owned(), pattern: login.to_owned() };
         let user = UserParams { realm: Some(realm.to_owned()), ..UserParams::default() };
         let found = match call.run_list(UserList { user, terms: vec![term] }).await {
-            Ok((found, _turns)) => found,
+            Ok((found, _permits)) => found,
             Err(Failure::Refused { .. }) => return Ok(unknown),
             Err(other) => return Err(other),
         };
@@ -166,19 +166,19 @@ fn return_url(login: &str, realm: &str, serial: &str) -> String {
 async fn create(call: &mut Call) -> Result<Reply, Failure> {
     let method = EnrollMethod::parse(call.params.text("type").unwrap_or_default());
     let (login, realm) = owner(call);
-    let mut request = Init { verify: method.has_code().then_some(true), ..enroll::read(call)? };
-    let is_known = request.seed.provided.is_some();
-    request.seed.generate |= method.has_code() && !is_known;
+    let mut request = Init { verify: method.generates_codes().then_some(true), ..enroll_params::read(call)? };
+    let has_seed = request.seed.provided.is_some();
+    request.seed.generate |= method.generates_codes() && !has_seed;
     let digits = request.otplen.unwrap_or(DEFAULT_DIGITS);
     let enrolled = call.run_as("admin/init", request).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
     let back = return_url(&login, &realm, serial);
-    if method.has_code() && is_known {
+    if method.generates_codes() && has_seed {
         let confirm = FirstCodeForm { serial, digits, return_url: &back, problem: None, csrf: &ctx.csrf };
         return Ok(ctx.page(language.say("New token", "Neues Token"), &confirm.page(language), None));
     }
-    if let (true, Some(url)) = (method.has_code(), &enrolled.otpauth_url) {
+    if let (true, Some(url)) = (method.generates_codes(), &enrolled.otpauth_url) {
         let contact = Contact::find(call, &ctx, &login, &realm).await?;
         let scan = ScanPage {
             serial,
@@ -206,11 +206,12 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
 /// Creates an enrollment link for a user who is not present.
 async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
-    let request = Invite { token: enroll::read(call)?, send_email: true };
+    let request = Invite { token: enroll_params::read(call)?, send_email: true };
     let invitation = call.run_as("admin/invite", request).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (until, back) = (ctx.timestamp(call, invitation.expires_at), user_url(&realm, &login));
-    let page = link(ctx.language, invitation.link.expose(), invitation.sent_to.as_deref(), &until, &back);
+    let page =
+        link_page(ctx.language, invitation.link.expose(), invitation.sent_to.as_deref(), &until, &back);
     Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
 }
 
@@ -231,7 +232,7 @@ fn device_page(
         }
         ("codes", EnrollmentDetail::Json(list)) => {
             let list: Vec<String> = serde_json::from_str(list).ok()?;
-            Some(codes(language, serial, &list, back))
+            Some(recovery_codes_page(language, serial, &list, back))
         }
         _ => None,
     })
@@ -252,8 +253,8 @@ fn passkey(
 /// Registers the passkey that the browser created. If it is rejected, offers another attempt.
 async fn register(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
-    let request = enroll::read(call)?;
-    let again = Init { attestation: None, ..request.clone() };
+    let request = enroll_params::read(call)?;
+    let retry = Init { attestation: None, ..request.clone() };
     let problem = match call.run_as("admin/init", request).await {
         Ok(enrolled) => {
             let serial = enrolled.serial.as_str();
@@ -263,7 +264,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
         Err(Failure::Refused { refusal, .. }) => message(&refusal),
         Err(other) => return Err(other),
     };
-    let enrolled = call.run_as("admin/init", again).await?;
+    let enrolled = call.run_as("admin/init", retry).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let creation_options = enrolled.detail.iter().find_map(|(_, detail)| match detail {
         EnrollmentDetail::Json(creation_options) => Some(creation_options.as_str()),
@@ -276,7 +277,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
 
 /// Returns the enrollment details that are shown only once.
 fn one_time_details(enrolled: &EnrolledToken) -> Vec<(String, String)> {
-    let detail = enroll::detail_pairs(enrolled);
+    let detail = enroll_params::detail_pairs(enrolled);
     detail
         .into_iter()
         .filter(|(name, text)| name != "serial" && name != "googleurl" && !text.is_empty())

@@ -114,7 +114,7 @@ impl EnrollMethod {
     }
 
     /// Returns true if the token generates codes that can be verified immediately.
-    pub(crate) const fn has_code(self) -> bool {
+    pub(crate) const fn generates_codes(self) -> bool {
         matches!(self, Self::App | Self::Hotp)
     }
 }
@@ -280,8 +280,8 @@ impl EnrollForm<'_> {
                 "",
                 "",
             ),
-            EnrollMethod::Remote => remote(language),
-            EnrollMethod::Radius => radius(language),
+            EnrollMethod::Remote => remote_fields(language),
+            EnrollMethod::Radius => radius_fields(language),
             EnrollMethod::Push => html! {
                 p.soft { (language.say("The user approves each login on their phone. A policy selects either privacyIDEA Authenticator or the LinOTP app.", "Jede Anmeldung wird auf dem Handy bestätigt, je nach Richtlinie mit dem privacyIDEA Authenticator oder der LinOTP-App.")) }
             },
@@ -321,7 +321,7 @@ fn secret(name: &str, label: &str, help: &str) -> Markup {
 }
 
 /// Renders the options for an existing seed and the code format.
-fn advanced_options(language: Language, has_clock: bool) -> Markup {
+fn advanced_options(language: Language, is_time_based: bool) -> Markup {
     let default_label = language.say("Default", "Standard");
     html! {
         details {
@@ -333,7 +333,7 @@ fn advanced_options(language: Language, has_clock: bool) -> Markup {
                     &dropdown("otplen", &[("", default_label), ("6", "6"), ("8", "8")], "")))
                 (field("hashlib", "Hash", "", None,
                     &dropdown("hashlib", &[("", default_label), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
-                @if has_clock {
+                @if is_time_based {
                     (field("timeStep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", None,
                         &dropdown("timeStep", &[("", default_label), ("30", "30"), ("60", "60")], "")))
                 }
@@ -342,7 +342,7 @@ fn advanced_options(language: Language, has_clock: bool) -> Markup {
     }
 }
 
-fn remote(language: Language) -> Markup {
+fn remote_fields(language: Language) -> Markup {
     html! {
         (text_field("remote.server", language.say("Server URL", "Server-URL"), "https://otp.example.com", ""))
         (text_field("remote.serial", language.say("Remote serial", "Remote-Seriennummer"), language.say("Or enter a remote user below", "Oder unten einen Benutzer angeben"), ""))
@@ -351,7 +351,7 @@ fn remote(language: Language) -> Markup {
     }
 }
 
-fn radius(language: Language) -> Markup {
+fn radius_fields(language: Language) -> Markup {
     html! {
         (text_field("radius.server", "Server", "radius.example.com:1812", ""))
         (text_field("radius.user", language.say("Remote user", "Remote-Benutzer"), "", ""))

@@ -7,10 +7,10 @@ use tessera_api_http::auth::session::{self, ScopedToken, Session};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
-use tessera_api_http::page::{LANGUAGE_COOKIE, local_redirect};
+use tessera_api_http::page_request::{LANGUAGE_COOKIE, local_redirect};
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
 use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin, RevokeSession};
-use tessera_core::decide::login::second_factor::{SecondFactor, SecondFactorResult};
+use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
 
 use super::view::{LoginPage, Problem, SecondFactorPage};
 use crate::layout::MinimalLayout;
@@ -25,30 +25,32 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");
     let Some(password) = password else {
         // Mention the expired session only if the user was redirected here.
-        let ended = call.page_request.was_signed_in && call.params.has("next");
-        let problem = ended.then_some(Problem::SessionExpired);
+        let has_expired = call.page_request.was_signed_in && call.params.has("next");
+        let problem = has_expired.then_some(Problem::SessionExpired);
         return Ok(page(&call, &LoginPage { login: &login, next: &next, problem }));
     };
-    let admitted = match call.run_as(LOGIN, AdminLogin { login: login.clone(), password }).await {
-        Ok(Some(admitted)) => admitted,
+    let admin = match call.run_as(LOGIN, AdminLogin { login: login.clone(), password }).await {
+        Ok(Some(admin)) => admin,
         // An unknown username, an ambiguous username and a wrong password all get the same response.
         Ok(None) | Err(Failure::Refused { .. }) => {
-            let wrong = LoginPage { login: &login, next: &next, problem: Some(Problem::WrongCredentials) };
-            return Ok(page(&call, &wrong).status(StatusCode::UNAUTHORIZED).outcome(ReplyOutcome::Rejected));
+            let retry_page =
+                LoginPage { login: &login, next: &next, problem: Some(Problem::WrongCredentials) };
+            return Ok(page(&call, &retry_page)
+                .status(StatusCode::UNAUTHORIZED)
+                .outcome(ReplyOutcome::Rejected));
         }
         Err(other) => return Err(other),
     };
-    let request =
-        SecondFactor { administrator: admitted.administrator.clone(), otp: None, transaction: None };
+    let request = SecondFactor { administrator: admin.administrator.clone(), otp: None, transaction: None };
     if matches!(
         call.run_as(LOGIN, request).await?,
         SecondFactorResult::NotNeeded | SecondFactorResult::Accepted
     ) {
-        return Ok(start_session(&call, &admitted, &next));
+        return Ok(start_session(&call, &admin, &next));
     }
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    let Ok(proof) = ScopedToken::FIRST_STEP.issue(&*state, &shared.node.keyring(), &admitted, now) else {
+    let Ok(proof) = ScopedToken::FIRST_STEP.issue(&*state, &shared.node.keyring(), &admin, now) else {
         return Ok(Reply::unavailable());
     };
     let step = SecondFactorPage { prompt: "", proof: &proof, transaction: "", next: &next, problem: None };
@@ -81,15 +83,15 @@ async fn second_step(call: &mut Call, proof: &str, next: &str) -> Result<Reply, 
             })
         }
         SecondFactorResult::Rejected => {
-            let wrong = SecondFactorPage { problem: Some(Problem::WrongCode), ..step };
-            Ok(second_factor_page(call, &wrong)
+            let retry_page = SecondFactorPage { problem: Some(Problem::WrongCode), ..step };
+            Ok(second_factor_page(call, &retry_page)
                 .status(StatusCode::UNAUTHORIZED)
                 .outcome(ReplyOutcome::Rejected))
         }
         SecondFactorResult::Needed { prompt, transaction } => {
             let transaction = transaction.unwrap_or_default();
-            let sent = SecondFactorPage { prompt: &prompt, transaction: &transaction, ..step };
-            Ok(second_factor_page(call, &sent).outcome(ReplyOutcome::Rejected))
+            let challenge_page = SecondFactorPage { prompt: &prompt, transaction: &transaction, ..step };
+            Ok(second_factor_page(call, &challenge_page).outcome(ReplyOutcome::Rejected))
         }
     }
 }
@@ -106,10 +108,10 @@ fn second_factor_page(call: &Call, step: &SecondFactorPage<'_>) -> Reply {
     web_page(layout.page(language.say("Sign in", "Anmelden"), &step.render(language)))
 }
 
-fn start_session(call: &Call, admitted: &AuthenticatedAdmin, next: &str) -> Reply {
+fn start_session(call: &Call, admin: &AuthenticatedAdmin, next: &str) -> Reply {
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    match session::begin(&*state, &shared.node.keyring(), admitted, now, shared.settings.lifetime()) {
+    match session::begin(&*state, &shared.node.keyring(), admin, now, shared.settings.lifetime()) {
         Ok((issued, names)) => {
             shared.settings.cookies().set(see_other(next), &names, &issued.token, &issued.csrf)
         }

@@ -316,7 +316,7 @@ const PER_TYPE_RIGHTS: [(&str, &str, Bilingual); 2] = [
 ];
 
 /// Describes a permission as a verb phrase.
-pub(crate) fn right(language: Language, scope: &str, action: &str) -> Option<String> {
+pub(crate) fn permission_label(language: Language, scope: &str, action: &str) -> Option<String> {
     let say = |[english, german]: Bilingual| language.say(english, german);
     if let Some((.., text)) = RIGHTS.iter().find(|(of, name, _)| (*of, *name) == (scope, action)) {
         return Some(say(*text).to_owned());
@@ -333,8 +333,13 @@ pub(crate) fn right(language: Language, scope: &str, action: &str) -> Option<Str
 }
 
 /// Returns "may ..." or "may not ...", to follow a username.
-pub(crate) fn granted(language: Language, scope: &str, action: &str, is_granted: bool) -> Option<String> {
-    let right = right(language, scope, action)?;
+pub(crate) fn grant_phrase(
+    language: Language,
+    scope: &str,
+    action: &str,
+    is_granted: bool,
+) -> Option<String> {
+    let right = permission_label(language, scope, action)?;
     Some(match is_granted {
         true => say!(language, "may {right}", "darf {right}"),
         false => say!(language, "may not {right}", "darf das nicht: {right}"),
@@ -352,8 +357,8 @@ pub(crate) struct Sentence {
 
 impl Sentence {
     /// Returns the sentence for an action and its current value, or `None` if there is no template.
-    pub(crate) fn of(language: Language, scope: &str, action: &str, present: &str) -> Option<Self> {
-        let (text, values) = match right(language, scope, action) {
+    pub(crate) fn of(language: Language, scope: &str, action: &str, current: &str) -> Option<Self> {
+        let (text, values) = match permission_label(language, scope, action) {
             Some(right) => (say!(language, "They {{}} {right}", "{right} {{}}"), RIGHT),
             None => {
                 let phrase =
@@ -363,8 +368,8 @@ impl Sentence {
             }
         };
         let (before, after) = text.split_once("{}")?;
-        let value = |(same, [english, german]): &Value| {
-            let stored = same.iter().find(|value| **value == present).or(same.first());
+        let value = |(aliases, [english, german]): &Value| {
+            let stored = aliases.iter().find(|value| **value == current).or(aliases.first());
             (stored.copied().unwrap_or_default().to_owned(), language.say(english, german))
         };
         let (before, after) = (capitalize(before), after.to_owned());
@@ -376,12 +381,12 @@ pub(crate) fn action_sentence(language: Language, scope: &str, action: &str, val
     let Some(Sentence { before, after, values }) = Sentence::of(language, scope, action, value) else {
         return if value == "true" { action.to_owned() } else { format!("{action}: {value}") };
     };
-    let blank = values.iter().find(|(known, _)| known == value).map_or(value, |(_, text)| *text);
-    let blank = match values.is_empty() && value.contains(' ') {
+    let label = values.iter().find(|(known, _)| known == value).map_or(value, |(_, text)| *text);
+    let label = match values.is_empty() && value.contains(' ') {
         true => say!(language, "“{value}”", "„{value}“"),
-        false => blank.to_owned(),
+        false => label.to_owned(),
     };
-    format!("{before}{blank}{after}")
+    format!("{before}{label}{after}")
 }
 
 pub(crate) fn capitalize(text: &str) -> String {

@@ -39,9 +39,9 @@ pub(crate) fn differences(one: &PolicyFields, other: &PolicyFields) -> Vec<(&'st
 }
 
 fn action(definition: Option<&Definition>, name: &str, value: String) -> Action {
-    let blank = match definition.map(|known| (known.values, known.kind)) {
+    let input = match definition.map(|known| (known.values, known.kind)) {
         Some((AllowedValues::OneOf(list), _)) => ValueInput::Choice(list),
-        Some((AllowedValues::Within(least, most), _)) => ValueInput::Number(Some((least, most))),
+        Some((AllowedValues::Within(min, max), _)) => ValueInput::Number(Some((min, max))),
         Some((_, ValueType::Int)) => ValueInput::Number(None),
         Some((_, ValueType::Bool)) => ValueInput::Switch,
         Some((_, ValueType::Text | ValueType::Set | ValueType::IntOrDuration)) => ValueInput::Text,
@@ -51,7 +51,7 @@ fn action(definition: Option<&Definition>, name: &str, value: String) -> Action 
     Action {
         name: name.to_owned(),
         value,
-        input: blank,
+        input,
         description: definition.map(Definition::description).unwrap_or_default(),
         required_feature: definition.and_then(Definition::missing_feature).map(catalogue::Feature::name),
     }
@@ -67,10 +67,11 @@ pub(crate) fn actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
 pub(crate) fn available_actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
     let Some(scope) = scope else { return Vec::new() };
     let actions = actions_of(Some(scope), text);
-    let is_free = |name: &str| !actions.iter().any(|entry| entry.key == name);
+    let is_unused = |name: &str| !actions.iter().any(|entry| entry.key == name);
     let example =
         |definition: &Definition| if definition.kind == ValueType::Bool { "true" } else { "" }.to_owned();
-    let all = (scope.allows_wildcard_action() && is_free("*")).then(|| action(None, "*", "true".to_owned()));
-    let others = definitions(scope).filter(|definition| is_free(definition.name));
+    let all =
+        (scope.allows_wildcard_action() && is_unused("*")).then(|| action(None, "*", "true".to_owned()));
+    let others = definitions(scope).filter(|definition| is_unused(definition.name));
     all.into_iter().chain(others.map(|known| action(Some(known), known.name, example(known)))).collect()
 }

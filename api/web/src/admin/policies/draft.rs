@@ -19,7 +19,7 @@ pub(crate) struct Draft {
     pub(crate) original: String,
     pub(crate) is_new: bool,
     /// Whether the last action was just added.
-    pub(crate) is_added: bool,
+    pub(crate) has_new_action: bool,
     pub(crate) action_query: String,
     /// The user and client address for the dry run.
     pub(crate) user: String,
@@ -72,26 +72,27 @@ impl Draft {
 
     /// Reads a submitted form. `name` is set when an existing policy is being edited.
     pub(crate) fn from_form(params: &Params, name: Option<&str>) -> Self {
-        let sent = FormFields(params);
+        let form = FormFields(params);
         let text = |name: &str| params.text(name).unwrap_or_default().to_owned();
         let mut errors = Vec::new();
-        let scope = sent.text("scope", |value| value);
-        let known = Scope::find(&scope);
-        let empty_means_all = known.is_some_and(Scope::empty_means_wildcard);
-        let or_star = |submitted: Option<&str>, value: String, completes: bool| match submitted.map(str::trim)
-        {
-            None => value,
-            Some("") if completes => "*".to_owned(),
-            Some(submitted) => submitted.to_owned(),
-        };
-        let action = sent.text("action", |value| match to_action_string(known, &value, &sent.actions()) {
-            Ok(column) => column,
-            Err(problem) => {
-                let position = Some(PolicyField::Action(problem.0.as_str().into()));
-                errors.push(FieldError { field: position, reason: problem.to_string() });
-                value
-            }
-        });
+        let scope = form.text("scope", |value| value);
+        let parsed_scope = Scope::find(&scope);
+        let empty_means_all = parsed_scope.is_some_and(Scope::empty_means_wildcard);
+        let or_wildcard =
+            |submitted: Option<&str>, value: String, fill_empty: bool| match submitted.map(str::trim) {
+                None => value,
+                Some("") if fill_empty => "*".to_owned(),
+                Some(submitted) => submitted.to_owned(),
+            };
+        let action =
+            form.text("action", |value| match to_action_string(parsed_scope, &value, &form.actions()) {
+                Ok(column) => column,
+                Err(problem) => {
+                    let position = Some(PolicyField::Action(problem.0.as_str().into()));
+                    errors.push(FieldError { field: position, reason: problem.to_string() });
+                    value
+                }
+            });
         let client = text("try_client");
         if !client.trim().is_empty() && client.trim().parse::<IpAddr>().is_err() {
             let reason = format!("'{}' is not a valid IP address", client.trim());
@@ -100,23 +101,23 @@ impl Draft {
         let policy = SetPolicy {
             name: Some(name.map_or_else(|| text("name").trim().to_owned(), str::to_owned)),
             action: Some(action),
-            user: Some(sent.text("user", |value| or_star(params.text("who"), value, empty_means_all))),
-            realm: Some(sent.text("realm", |value| sent.selected_value("where", "wheres").unwrap_or(value))),
+            user: Some(form.text("user", |value| or_wildcard(params.text("who"), value, empty_means_all))),
+            realm: Some(form.text("realm", |value| form.selected_value("where", "wheres").unwrap_or(value))),
             client: Some(
-                sent.text("client", |value| or_star(params.text("from"), value, scope != "notification")),
+                form.text("client", |value| or_wildcard(params.text("from"), value, scope != "notification")),
             ),
-            time: Some(sent.text("time", |value| sent.selected_value("when", "whens").unwrap_or(value))),
-            active: Some(sent.text("active", |value| value)),
+            time: Some(form.text("time", |value| form.selected_value("when", "whens").unwrap_or(value))),
+            active: Some(form.text("active", |value| value)),
             scope: Some(scope),
             enforce: false,
         };
         let is_added = params.has("add");
-        let seen = text("seen");
+        let original = text("seen");
         Self {
             policy,
-            original: seen,
+            original,
             is_new: name.is_none(),
-            is_added,
+            has_new_action: is_added,
             action_query: text("find"),
             user: text("try_user"),
             client,

@@ -11,8 +11,8 @@ use tessera_core::policy::PolicyFields;
 use tessera_core::policy::form::value;
 use tessera_core::policy::query::{Applicability, Column};
 
-use super::action_labels::{action_sentence, granted};
-use super::conditions::is_wildcard;
+use super::action_labels::{action_sentence, grant_phrase};
+use super::condition_labels::is_wildcard;
 use super::editor::FieldError;
 use super::view::Policy;
 use crate::components::status::StatusStyle;
@@ -64,13 +64,13 @@ impl DryRun<'_> {
     }
 
     fn effect(&self, language: Language, policy: &Policy, index: usize, effect: &ActionEffect) -> Markup {
-        let ActionEffect { action, before, after, explanations: explained } = effect;
+        let ActionEffect { action, before, after, explanations } = effect;
         let text = |written| value(self.result.policy.scope, action, written);
         let (before, after) = (&before.as_ref().map(text), &after.as_ref().map(text));
         let user = self.user.trim();
         let say = |value: &Option<String>| {
             let is_on = value.as_deref().is_some_and(|value| value != "false");
-            match (granted(language, &policy.scope, action, is_on), value) {
+            match (grant_phrase(language, &policy.scope, action, is_on), value) {
                 (Some(right), _) => format!("{user} {right}"),
                 (None, Some(value)) => {
                     let label = action_sentence(language, &policy.scope, action, value);
@@ -83,7 +83,8 @@ impl DryRun<'_> {
                 ),
             }
         };
-        let reasons = html! { ul.why { @for found in explained { (self.reason(language, found, policy)) } } };
+        let reasons =
+            html! { ul.why { @for found in explanations { (self.reason(language, found, policy)) } } };
         html! {
             p.verdict {
                 @if after.is_some() { (Icon::Check) } @else { (Icon::Cross) }
@@ -99,8 +100,8 @@ impl DryRun<'_> {
         }
     }
 
-    fn reason(&self, language: Language, found: &PolicyExplanation, draft: &Policy) -> Markup {
-        let (policy, verdict) = (&found.policy, &found.applicability);
+    fn reason(&self, language: Language, explanation: &PolicyExplanation, draft: &Policy) -> Markup {
+        let (policy, verdict) = (&explanation.policy, &explanation.applicability);
         let (style, state) = match verdict {
             Applicability::Applies => (StatusStyle::Healthy, language.say("Applies", "Gilt")),
             Applicability::Broken(_) => (StatusStyle::Error, language.say("Invalid", "Ungültig")),
@@ -167,8 +168,8 @@ const fn precedence_reason(language: Language, column: Column) -> &'static str {
 }
 
 /// Returns the field label that prefixes an error. Action errors already name the action.
-fn error_prefix(language: Language, index: Option<&PolicyField>) -> &'static str {
-    match index {
+fn error_prefix(language: Language, field: Option<&PolicyField>) -> &'static str {
+    match field {
         Some(PolicyField::Name) => language.say("Name: ", "Name: "),
         Some(PolicyField::Active) => "active: ",
         Some(PolicyField::Scope) => "scope: ",

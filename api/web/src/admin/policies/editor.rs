@@ -6,7 +6,7 @@ use tessera_api_http::say;
 use tessera_core::decide::system::policy::PolicyField;
 
 use super::action_labels::{Sentence, action_sentence};
-use super::conditions::{self, condition_labels, is_wildcard, times};
+use super::condition_labels::{self, condition_labels, is_wildcard, times};
 use super::dry_run::DryRun;
 use super::view::{self, Policy, url};
 use crate::components::form::{dropdown, text, url_encode};
@@ -16,7 +16,7 @@ use crate::components::{Icon, button, field, hidden};
 /// The menu option that reveals a free-text input.
 pub(crate) const OTHER: &str = "…";
 /// Longer values get a multi-line input.
-const LINE_MAX: usize = 60;
+const MAX_INLINE_LEN: usize = 60;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ValueInput {
@@ -69,11 +69,11 @@ pub(crate) struct Editor<'a> {
     pub(crate) conflict: Option<&'a EditConflict>,
     pub(crate) dry_run: &'a DryRun<'a>,
     /// Index of the action that was just added.
-    pub(crate) added: Option<usize>,
+    pub(crate) added_index: Option<usize>,
     pub(crate) csrf: &'a str,
 }
 
-pub(crate) fn state(language: Language, active: bool) -> Markup {
+pub(crate) fn status_badge(language: Language, active: bool) -> Markup {
     let (style, text) = match active {
         true => (StatusStyle::Healthy, language.say("Enabled", "Aktiviert")),
         false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
@@ -95,7 +95,7 @@ impl Editor<'_> {
                 (hidden("seen", self.original))
                 (self.header(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-                @if let Some(version) = self.conflict { (self.versions(language, version)) }
+                @if let Some(version) = self.conflict { (self.conflict_note(language, version)) }
                 div {
                     (self.condition_inputs(language))
                     ul.sentences { @for (index, action) in self.actions.iter().enumerate() {
@@ -123,16 +123,16 @@ impl Editor<'_> {
                         autocomplete="off" autocapitalize="none" spellcheck="false";
                 } @else {
                     h1 { (self.policy.title(language)) " " span.code.soft { (name) } }
-                    (state(language, *active))
+                    (status_badge(language, *active))
                 }
             }
             (self.field_errors(&PolicyField::Name, ""))
         }
     }
 
-    fn field_errors(&self, index: &PolicyField, label: &str) -> Markup {
+    fn field_errors(&self, field: &PolicyField, label: &str) -> Markup {
         html! {
-            @for error in self.errors.iter().filter(|error| error.field.as_ref() == Some(index)) {
+            @for error in self.errors.iter().filter(|error| error.field.as_ref() == Some(field)) {
                 p.problem { @if !label.is_empty() { (label) ": " } (error.reason) }
             }
         }
@@ -148,17 +148,18 @@ impl Editor<'_> {
 
     fn condition_inputs(&self, language: Language) -> Markup {
         let Policy { scope, user, client, .. } = self.policy;
-        let lead = condition_labels(language, scope);
-        let user = if conditions::defaults_to_all_users(scope) && user == "*" { "" } else { user.as_str() };
+        let labels = condition_labels(language, scope);
+        let user =
+            if condition_labels::defaults_to_all_users(scope) && user == "*" { "" } else { user.as_str() };
         let client = if is_wildcard(client) { "" } else { client.as_str() };
         let [users, addresses] = [language.say("Users", "Benutzer"), language.say("Addresses", "Adressen")];
         html! {
             p.sentence {
-                (lead.user)
-                (inline_input("who", user, lead.user_placeholder, users))
-                @if let Some(before) = lead.realm { (before) (self.realm(language)) }
-                @if let Some(before) = lead.client { (before) (inline_input("from", client, lead.client_placeholder, addresses)) }
-                (lead.time) (self.time(language)) (lead.end)
+                (labels.user)
+                (inline_input("who", user, labels.user_placeholder, users))
+                @if let Some(before) = labels.realm { (before) (self.realm(language)) }
+                @if let Some(before) = labels.client { (before) (inline_input("from", client, labels.client_placeholder, addresses)) }
+                (labels.time) (self.time(language)) (labels.end)
             }
             (self.field_errors(&PolicyField::User, users))
             (self.field_errors(&PolicyField::Realm, "Realm"))
@@ -201,7 +202,7 @@ impl Editor<'_> {
         html! {
             li {
                 p.sentence {
-                    (before) (value_input(language, &id, action, &values, self.added == Some(index))) (after) "."
+                    (before) (value_input(language, &id, action, &values, self.added_index == Some(index))) (after) "."
                     button.button.round name="drop" value=(index) data-draft="rule"
                         aria-label=(say!(language, "Remove {name}", "{name} entfernen")) { (Icon::Cross) }
                 }
@@ -262,7 +263,8 @@ impl Editor<'_> {
 
     fn dry_run_panel(&self, language: Language) -> Markup {
         let DryRun { user, client, .. } = self.dry_run;
-        let user_label = if conditions::is_admin_scope(&self.policy.scope) { "eve" } else { "bob@office" };
+        let user_label =
+            if condition_labels::is_admin_scope(&self.policy.scope) { "eve" } else { "bob@office" };
         html! {
             section.card.try-out aria-labelledby="try" {
                 h2 #try { (language.say("Test before saving", "Vor dem Speichern testen")) }
@@ -285,13 +287,13 @@ impl Editor<'_> {
         let say = |english, german| language.say(english, german);
         let scopes: Vec<(&str, &str)> = self.scopes.iter().map(|scope| (*scope, *scope)).collect();
         let active = if *active { "True" } else { "False" };
-        let one = |name: &str, help: &str, index: &PolicyField, value: &str| {
+        let raw_field = |name: &str, help: &str, index: &PolicyField, value: &str| {
             let reason = self.errors.iter().find(|error| error.field.as_ref() == Some(index));
             let id = format!("t.{name}");
             field(&id, name, help, reason.map(|error| error.reason.as_str()), &text(&id, "text", value))
         };
         let actions = self.errors.iter().find(|error| error.field == Some(PolicyField::Actions));
-        let shown: [(&str, &str); 7] = [
+        let originals: [(&str, &str); 7] = [
             ("scope", scope),
             ("action", self.raw_actions),
             ("user", user),
@@ -307,15 +309,15 @@ impl Editor<'_> {
                 "Aktionen, durch Kommas getrennt, etwa otppin=1, autosms."),
                 actions.map(|error| error.reason.as_str()),
                 &html! { textarea.input.code name="t.action" id="t.action" rows="2" spellcheck="false" { (self.raw_actions) } }))
-            (one("user", say("Comma-separated usernames. Use * for all, or the prefix ! to exclude.",
+            (raw_field("user", say("Comma-separated usernames. Use * for all, or the prefix ! to exclude.",
                 "Benutzernamen, durch Kommas getrennt. * für alle, ! davor zum Ausschließen."), &PolicyField::User, user))
-            (one("realm", say("Comma-separated realms. Use * for all.", "Realms, durch Kommas getrennt. * für alle."), &PolicyField::Realm, realm))
-            (one("client", say("Comma-separated IP addresses and networks.",
+            (raw_field("realm", say("Comma-separated realms. Use * for all.", "Realms, durch Kommas getrennt. * für alle."), &PolicyField::Realm, realm))
+            (raw_field("client", say("Comma-separated IP addresses and networks.",
                 "IP-Adressen und Netze, durch Kommas getrennt."), &PolicyField::Client, client))
-            (one("time", say("Minute, hour, day, month, weekday, year. Separate time windows with semicolons.",
+            (raw_field("time", say("Minute, hour, day, month, weekday, year. Separate time windows with semicolons.",
                 "Minute, Stunde, Tag, Monat, Wochentag, Jahr. Zeitfenster durch Semikolons trennen."), &PolicyField::Time, time))
             (field("t.active", "active", "", None, &dropdown("t.active", &[("True", "True"), ("False", "False")], active)))
-            @for (name, value) in shown { (hidden(&format!("s.{name}"), value)) }
+            @for (name, value) in originals { (hidden(&format!("s.{name}"), value)) }
         }
     }
 
@@ -339,8 +341,8 @@ impl Editor<'_> {
     }
 
     /// Renders both versions side by side. Saving again overwrites the stored version.
-    fn versions(&self, language: Language, version: &EditConflict) -> Markup {
-        let title = match version.is_deleted {
+    fn conflict_note(&self, language: Language, conflict: &EditConflict) -> Markup {
+        let title = match conflict.is_deleted {
             true => language.say(
                 "This policy was deleted while you were editing it",
                 "Jemand hat diese Richtlinie inzwischen gelöscht",
@@ -350,18 +352,18 @@ impl Editor<'_> {
                 "Jemand hat diese Richtlinie inzwischen geändert",
             ),
         };
-        let theirs = if version.is_deleted { view::ADDRESS.to_owned() } else { self.url() };
+        let theirs = if conflict.is_deleted { view::ADDRESS.to_owned() } else { self.url() };
         html! {
             div.note.warn role="alert" {
                 (Icon::Warning)
                 h2 { (title) }
                 p { (language.say("Nothing was overwritten. Save again to apply your version.",
                     "Nichts wurde überschrieben. Speichern Sie erneut, um Ihre Fassung zu übernehmen.")) }
-                @if !version.differences.is_empty() {
+                @if !conflict.differences.is_empty() {
                     table.versions {
                         thead { tr { th {} th { (language.say("Current", "Aktuell")) } th { (language.say("Yours", "Ihre")) } } }
                         tbody {
-                            @for (name, stored, submitted) in &version.differences { tr { th.code { (name) } td.code { (stored) }
+                            @for (name, stored, submitted) in &conflict.differences { tr { th.code { (name) } td.code { (stored) }
                                 td.code { (submitted) } } }
                         }
                     }
@@ -392,16 +394,16 @@ fn inline_input(name: &str, value: &str, hint: &str, label: &str) -> Markup {
 fn menu_or_text(
     [menu, field]: [&str; 2],
     options: &[(String, String)],
-    (present, other): (&str, &str),
+    (current, other): (&str, &str),
     (label, hint): (&str, &str),
 ) -> Markup {
-    let is_known = options.iter().any(|(value, _)| value == present);
+    let is_known = options.iter().any(|(value, _)| value == current);
     html! {
         select.blank name=(menu) aria-label=(label) {
-            @for (value, name) in options { option value=(value) selected[value == present] { (name) } }
+            @for (value, name) in options { option value=(value) selected[value == current] { (name) } }
             option value=(OTHER) selected[!is_known] { (other) }
         }
-        input.blank.other name=(field) value=(if is_known { "" } else { present }) placeholder=(hint) aria-label=(label)
+        input.blank.other name=(field) value=(if is_known { "" } else { current }) placeholder=(hint) aria-label=(label)
             size=(hint.chars().count().clamp(8, 36)) autocomplete="off" autocapitalize="none" spellcheck="false";
     }
 }
@@ -411,7 +413,7 @@ fn value_input(
     id: &str,
     action: &Action,
     values: &[(String, &str)],
-    is_first: bool,
+    has_focus: bool,
 ) -> Markup {
     let Action { name, value, input: blank, .. } = action;
     let switch =
@@ -423,22 +425,22 @@ fn value_input(
     };
     let options = if values.is_empty() { plain.as_slice() } else { values };
     let is_known = options.iter().any(|(known, _)| known == value);
-    let size = value.chars().count().clamp(6, LINE_MAX);
+    let size = value.chars().count().clamp(6, MAX_INLINE_LEN);
     let limits = if let ValueInput::Number(limits) = blank { *limits } else { None };
     html! {
         @if !options.is_empty() {
-            select.blank name=(id) id=(id) aria-label=(name) autofocus[is_first] {
+            select.blank name=(id) id=(id) aria-label=(name) autofocus[has_focus] {
                 @for (value, name) in options { option value=(value) selected[value == &action.value] { (name) } }
                 @if !is_known { option value=(value) selected { (value) } }
             }
-        } @else if value.contains('\n') || value.chars().count() > LINE_MAX {
-            textarea.input name=(id) id=(id) aria-label=(name) rows="3" autofocus[is_first] { (value) }
+        } @else if value.contains('\n') || value.chars().count() > MAX_INLINE_LEN {
+            textarea.input name=(id) id=(id) aria-label=(name) rows="3" autofocus[has_focus] { (value) }
         } @else if matches!(blank, ValueInput::Number(_)) {
-            input.blank type="number" name=(id) id=(id) value=(value) aria-label=(name) autofocus[is_first]
+            input.blank type="number" name=(id) id=(id) value=(value) aria-label=(name) autofocus[has_focus]
                 min=[limits.map(|(least, _)| least)] max=[limits.map(|(_, most)| most)];
         } @else {
             input.blank name=(id) id=(id) value=(value) aria-label=(name) size=(size) autocomplete="off"
-                spellcheck="false" autofocus[is_first];
+                spellcheck="false" autofocus[has_focus];
         }
     }
 }

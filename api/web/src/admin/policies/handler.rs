@@ -31,17 +31,17 @@ pub(super) const WRITE: &str = "system/write";
 /// `GET /manage/policies`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    let found = PolicySearch::run(&call, &ctx).await?;
+    let search = PolicySearch::run(&call, &ctx).await?;
     if let ([only], false, false) =
-        (found.matching.as_slice(), found.query.is_empty(), call.page_request.is_fragment)
+        (search.matching.as_slice(), search.query.is_empty(), call.page_request.is_fragment)
     {
         return Ok(see_other(&url(&only.name)));
     }
-    let begin = match ctx.may(WRITE) {
+    let picker = match ctx.may(WRITE) {
         true => template_picker(ctx.language, &scopes(), false),
         false => Markup::default(),
     };
-    let content = found.index(view::ADDRESS, "").render_main(ctx.language, &begin);
+    let content = search.index(view::ADDRESS, "").render_main(ctx.language, &picker);
     Ok(page_with_flash(&call, &ctx, ctx.language.say("Policies", "Richtlinien"), &content, None))
 }
 
@@ -52,17 +52,17 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     }
     let ctx = AdminContext::open(&call, Section::Policies).await?;
     ctx.require(WRITE)?;
-    let found = PolicySearch::run(&call, &ctx).await?;
-    let copied = call.params.text("copy").and_then(|name| found.get(name));
+    let search = PolicySearch::run(&call, &ctx).await?;
+    let copied = call.params.text("copy").and_then(|name| search.get(name));
     let draft = match (copied, call.params.text("scope")) {
-        (Some(policy), _) => Draft::copy(&policy.fields, &found.free_name(policy.name.as_str())),
+        (Some(policy), _) => Draft::copy(&policy.fields, &search.unused_name(policy.name.as_str())),
         (None, Some(scope)) => {
             let action = call.params.text("do").unwrap_or_default();
-            Draft::from_template(scope, action, &found.free_name(action))
+            Draft::from_template(scope, action, &search.unused_name(action))
         }
         (None, None) => {
-            let begin = template_picker(ctx.language, &scopes(), true);
-            let content = found.index(view::ADDRESS, "").render_sidebar(ctx.language, &begin);
+            let picker = template_picker(ctx.language, &scopes(), true);
+            let content = search.index(view::ADDRESS, "").render_sidebar(ctx.language, &picker);
             return Ok(page_with_flash(
                 &call,
                 &ctx,
@@ -72,7 +72,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
             ));
         }
     };
-    form(&call, &ctx, found, draft, SaveError::default()).await
+    form(&call, &ctx, search, draft, SaveError::default()).await
 }
 
 /// `ANY /manage/policies/{name}`.
@@ -84,25 +84,25 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
             (_, true) => submit(&call, Draft::from_form(&call.params, Some(&name))).await,
             // The undo button submits only the original version, not the form fields.
             (_, false) => {
-                let stored = stored(&call, &name).await?;
-                let seen = call.params.text("seen").unwrap_or_default().to_owned();
-                submit(&call, Draft { original: seen, ..stored }).await
+                let stored = load_draft(&call, &name).await?;
+                let original = call.params.text("seen").unwrap_or_default().to_owned();
+                submit(&call, Draft { original, ..stored }).await
             }
         };
     }
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    let found = PolicySearch::run(&call, &ctx).await?;
-    let policy = found.get(&name).ok_or_else(|| missing(&name))?;
+    let search = PolicySearch::run(&call, &ctx).await?;
+    let policy = search.get(&name).ok_or_else(|| not_found(&name))?;
     if ctx.may(WRITE) && call.params.text("ask") != Some("remove") {
         let draft = Draft::stored(policy);
-        return form(&call, &ctx, found, draft, SaveError::default()).await;
+        return form(&call, &ctx, search, draft, SaveError::default()).await;
     }
     let description = convert::policy(policy);
     let content = match ctx.may(WRITE) {
         true => confirm_removal(ctx.language, &description, &export([policy]), &ctx.csrf),
         false => read_only_view(ctx.language, &description),
     };
-    let content = found.index(&url(&name), &name).render_sidebar(ctx.language, &content);
+    let content = search.index(&url(&name), &name).render_sidebar(ctx.language, &content);
     Ok(page_with_flash(&call, &ctx, &description.title(ctx.language), &content, Some(policy)))
 }
 
@@ -113,20 +113,20 @@ fn scopes() -> Vec<templates::Scope> {
     scopes.filter(|scope| scope.actions > 0).collect()
 }
 
-fn missing(name: &str) -> Refusal {
+fn not_found(name: &str) -> Refusal {
     Refusal::Other(format!("there is no policy '{name}'"))
 }
 
-async fn stored(call: &Call, name: &str) -> Result<Draft, Failure> {
+async fn load_draft(call: &Call, name: &str) -> Result<Draft, Failure> {
     let request = GetPolicy { name: Some(name.to_owned()), inactive: true, ..GetPolicy::default() };
     let found = call.run_as("system/getPolicy", request).await?;
-    Ok(Draft::stored(found.first().ok_or_else(|| missing(name))?))
+    Ok(Draft::stored(found.first().ok_or_else(|| not_found(name))?))
 }
 
 async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
-    let seen = call.params.text("seen").unwrap_or_default().to_owned();
+    let expected = call.params.text("seen").unwrap_or_default().to_owned();
     match call
-        .run_as("system/delPolicy", UpdatePolicy { name: name.to_owned(), expected: seen, replacement: None })
+        .run_as("system/delPolicy", UpdatePolicy { name: name.to_owned(), expected, replacement: None })
         .await
     {
         Ok(PolicyUpdateOutcome::Done) => {
@@ -136,7 +136,7 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
         Ok(PolicyUpdateOutcome::Conflict(Some(_))) => Ok(see_other(&format!("{}?ask=remove", url(name)))),
         Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::ADDRESS)),
         Err(Failure::Refused { refusal, .. }) => {
-            let draft = stored(call, name).await?;
+            let draft = load_draft(call, name).await?;
             redisplay_form(
                 call,
                 draft,
@@ -186,10 +186,12 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
         .await
     {
         Ok(PolicyUpdateOutcome::Done) => Ok(Flash { action, subject: "", count: 1 }.redirect_to(&url(&name))),
-        Ok(PolicyUpdateOutcome::Conflict(now)) => {
-            let texts = now.as_ref().map(|now| convert::differences(&now.fields, &dry_run.policy.fields));
-            let version = EditConflict { is_deleted: now.is_none(), differences: texts.unwrap_or_default() };
-            draft.original = now.map_or_else(String::new, |now| export([now.as_ref()]));
+        Ok(PolicyUpdateOutcome::Conflict(current)) => {
+            let texts =
+                current.as_ref().map(|current| convert::differences(&current.fields, &dry_run.policy.fields));
+            let version =
+                EditConflict { is_deleted: current.is_none(), differences: texts.unwrap_or_default() };
+            draft.original = current.map_or_else(String::new, |current| export([current.as_ref()]));
             redisplay_form(call, draft, SaveError { conflict: Some(version), ..SaveError::default() }).await
         }
         Err(Failure::Refused { refusal, .. }) => {
@@ -207,18 +209,18 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
 async fn redisplay_form(call: &Call, draft: Draft, save_error: SaveError) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Policies).await?;
     // Live updates of the form do not need the policy list.
-    let found = if call.page_request.is_fragment {
+    let search = if call.page_request.is_fragment {
         PolicySearch::default()
     } else {
         PolicySearch::run(call, &ctx).await?
     };
-    form(call, &ctx, found, draft, save_error).await
+    form(call, &ctx, search, draft, save_error).await
 }
 
 async fn form(
     call: &Call,
     ctx: &AdminContext,
-    found: PolicySearch,
+    search: PolicySearch,
     draft: Draft,
     save_error: SaveError,
 ) -> Result<Reply, Failure> {
@@ -249,14 +251,14 @@ async fn form(
         problem: save_error.problem.as_deref(),
         conflict: save_error.conflict.as_ref(),
         dry_run: &DryRun { user: &draft.user, client: &draft.client, result: &dry_run },
-        added: draft.is_added.then(|| actions.len().saturating_sub(1)),
+        added_index: draft.has_new_action.then(|| actions.len().saturating_sub(1)),
         csrf: &ctx.csrf,
     };
-    let (here, open) = match draft.is_new {
+    let (current_url, open) = match draft.is_new {
         true => (view::ADDRESS.to_owned(), ""),
         false => (url(&policy.name), policy.name.as_str()),
     };
-    let content = found.index(&here, open).render_sidebar(ctx.language, &editor.render(ctx.language));
+    let content = search.index(&current_url, open).render_sidebar(ctx.language, &editor.render(ctx.language));
     let title = if draft.is_new {
         ctx.language.say("New policy", "Neue Richtlinie").to_owned()
     } else {
@@ -273,12 +275,11 @@ pub(super) fn page_with_flash(
     content: &Markup,
     open: Option<&Policy>,
 ) -> Reply {
-    let description = match open {
+    let flash = match open {
         Some(policy) => policy_flash(call, ctx, policy),
         None => list_flash(call, ctx).map(|text| (text, None)),
     };
-    let notice =
-        description.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
+    let notice = flash.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
     ctx.page(title, content, notice)
 }
 
@@ -332,7 +333,7 @@ impl PolicySearch {
     }
 
     /// Returns an unused policy name derived from `text`.
-    fn free_name(&self, text: &str) -> String {
+    fn unused_name(&self, text: &str) -> String {
         let legal = |letter: &char| letter.is_ascii_alphanumeric() || *letter == '_';
         let base: String = text.chars().take_while(legal).collect();
         let base = if base.is_empty() { "policy".to_owned() } else { base };
@@ -341,8 +342,8 @@ impl PolicySearch {
         names.find(|name| self.get(name).is_none()).unwrap_or(base)
     }
 
-    pub(super) fn index<'a>(&'a self, here: &'a str, open: &'a str) -> Policies<'a> {
+    pub(super) fn index<'a>(&'a self, current_url: &'a str, open: &'a str) -> Policies<'a> {
         let Self { matching, query, may_write, .. } = self;
-        Policies { list: matching, query, current_url: here, open, may_write: *may_write }
+        Policies { list: matching, query, current_url, selected: open, may_write: *may_write }
     }
 }

@@ -123,11 +123,11 @@ pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: boo
         div.rule.start {
             @if is_page { h1 { (title) } } @else { h2 { (title) } }
             div.halves {
-                @for (topic, prefixes) in TOPICS {
+                @for (topic, templates) in TOPICS {
                     section {
                         h3 { (say(topic)) }
                         ul.card.lines {
-                            @for template in prefixes {
+                            @for template in templates {
                                 li { a href={ (NEW) "?scope=" (template.0) "&do=" (url_encode(template.1)) } {
                                     (label(template)) } }
                             }

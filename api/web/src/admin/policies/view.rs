@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::action_labels::{self, action_sentence};
-use super::{conditions, editor};
+use super::{condition_labels, editor};
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
 use crate::components::{Form, Icon, Note, Tone, button, hidden};
@@ -50,7 +50,7 @@ impl Topic {
             "authentication" | "authorization" => Self::Login,
             "enrollment" | "gettoken" | "notification" => Self::Tokens,
             "selfservice" => Self::Selfservice,
-            scope if conditions::is_admin_scope(scope) => Self::Administrators,
+            scope if condition_labels::is_admin_scope(scope) => Self::Administrators,
             _ => Self::Others,
         }
     }
@@ -82,7 +82,7 @@ impl Policy {
         let rights: Vec<String> = self
             .actions
             .iter()
-            .filter_map(|(name, _)| action_labels::right(language, &self.scope, name))
+            .filter_map(|(name, _)| action_labels::permission_label(language, &self.scope, name))
             .collect();
         if rights.len() == self.actions.len() {
             let visible = rights.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
@@ -106,7 +106,7 @@ impl Policy {
     }
 
     pub(crate) fn conditions_summary(&self, language: Language) -> String {
-        conditions::summarize(language, self)
+        condition_labels::summarize(language, self)
     }
 
     /// Returns true if every word of `query` occurs in the displayed or stored text.
@@ -131,7 +131,7 @@ pub(crate) struct Policies<'a> {
     pub(crate) query: &'a str,
     /// URL of the current page, used as the target of the search form.
     pub(crate) current_url: &'a str,
-    pub(crate) open: &'a str,
+    pub(crate) selected: &'a str,
     pub(crate) may_write: bool,
 }
 
@@ -194,7 +194,7 @@ impl Policies<'_> {
 
     fn row(&self, language: Language, policy: &Policy) -> Markup {
         html! {
-            a href=(url(&policy.name)) aria-current=[(policy.name == self.open).then_some("true")] {
+            a href=(url(&policy.name)) aria-current=[(policy.name == self.selected).then_some("true")] {
                 b { (policy.title(language)) }
                 span.soft { (policy.conditions_summary(language)) " · " span.code { (policy.name) } }
             }
@@ -208,7 +208,7 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
         article.rule {
             header.head {
                 h1 { (policy.title(language)) " " span.code.soft { (policy.name) } }
-                (editor::state(language, policy.active))
+                (editor::status_badge(language, policy.active))
             }
             p { (action_labels::capitalize(&policy.conditions_summary(language))) ":" }
             ul.told { @for (action, value) in &policy.actions { li { (action_sentence(language, &policy.scope, action, value)) "." } } }

@@ -4,7 +4,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_core::fields::{Field, FieldType, Role, by_role, provider};
-use tessera_core::message::class::ProviderClass;
+use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
 use crate::components::Icon;

@@ -7,14 +7,14 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::fields::{Field, FieldType};
-use tessera_core::message::class::ProviderClass;
+use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
 use super::fields::{
     channel_label, class_label, class_name, classes, fields_of, has_timeout_setting, recipient,
 };
 use super::view::url;
-use crate::admin::field_labels;
+use crate::admin::field_translations;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::status::StatusStyle;
@@ -71,7 +71,7 @@ pub(crate) struct TestResult {
     pub(crate) problem: Option<String>,
     /// The server's verbatim response.
     pub(crate) server_response: String,
-    pub(crate) with_message: bool,
+    pub(crate) is_send_test: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -82,7 +82,7 @@ pub(crate) struct Provider<'a> {
     pub(crate) is_new: bool,
     pub(crate) is_default: bool,
     /// Whether this is the channel's only provider.
-    pub(crate) is_only: bool,
+    pub(crate) is_only_provider: bool,
     pub(crate) used_by: &'a [ProviderUsage],
     /// `None` if the provider is password-protected.
     pub(crate) form: Option<&'a FormValues>,
@@ -122,7 +122,7 @@ impl Provider<'_> {
                         (self.action_button("default", language.say("Make default", "Zum Standard machen")))
                     }
                 }
-                @if self.is_new { (self.kinds(language)) }
+                @if self.is_new { (self.class_picker(language)) }
                 @if self.confirm_removal { (self.removal_dialog(language)) }
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem.text(language)) } }
                 (self.form(language))
@@ -135,7 +135,7 @@ impl Provider<'_> {
         Form { action: &self.url(), csrf: self.csrf }.button("", "action", action, text)
     }
 
-    fn kinds(&self, language: Language) -> Markup {
+    fn class_picker(&self, language: Language) -> Markup {
         let all = classes(self.channel);
         html! {
             @if all.len() > 1 {
@@ -172,16 +172,16 @@ impl Provider<'_> {
     fn fields(&self, language: Language, form: &FormValues) -> Markup {
         let show = |is_advanced: bool| {
             let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
-            html! { @for setting in fields { (entry(language, self.kind, &setting, form.values.get(setting.key))) } }
+            html! { @for setting in fields { (setting_field(language, self.kind, &setting, form.values.get(setting.key))) } }
         };
-        let again = form.values.values().any(|value| *value == Value::MustReenter);
+        let needs_password = form.values.values().any(|value| *value == Value::MustReenter);
         let timeout_help = language.say(
             "For example 5, or 3,30 for separate connect and read timeouts",
             "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
         );
         html! {
             (hidden("seen", &form.original))
-            @if again {
+            @if needs_password {
                 p.problem { (language.say("For security, enter the password again before you continue.",
                     "Geben Sie das Passwort aus Sicherheitsgründen erneut ein.")) }
             }
@@ -238,7 +238,7 @@ impl Provider<'_> {
                 div role="status" {
                     div #tested {
                         p.wait.soft { (language.say("Waiting for a response…", "Warten auf Antwort…")) }
-                        @if let Some(tested) = self.test_result { (tested.render(language)) }
+                        @if let Some(result) = self.test_result { (result.render(language)) }
                     }
                 }
             }
@@ -257,7 +257,7 @@ impl Provider<'_> {
                     }
                     "."
                 }
-            } @else if self.is_default && !self.is_only {
+            } @else if self.is_default && !self.is_only_provider {
                 p.soft {
                     (language.say("The default provider cannot be deleted. Make another provider the default first.",
                         "Der Standard-Anbieter kann nicht gelöscht werden. Machen Sie zuerst einen anderen zum \
@@ -281,7 +281,7 @@ impl Provider<'_> {
                 (button("", &self.url(), None, language.say("Cancel", "Abbrechen")))
             }
         };
-        let consequence = match (self.is_only, self.channel) {
+        let consequence = match (self.is_only_provider, self.channel) {
             (false, _) => language.say(
                 "Its settings and password will be deleted.",
                 "Seine Einstellungen und das Passwort werden gelöscht.",
@@ -315,7 +315,7 @@ impl Provider<'_> {
 
 impl TestResult {
     fn render(&self, language: Language) -> Markup {
-        let title = match (&self.problem, self.with_message) {
+        let title = match (&self.problem, self.is_send_test) {
             (None, true) => language.say("Test message sent", "Testnachricht gesendet"),
             (None, false) => language.say("Connection successful", "Verbindung erfolgreich"),
             (Some(_), true) => {
@@ -348,8 +348,8 @@ fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
     }
 }
 
-fn entry(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Markup {
-    let (label, help) = field_labels::provider(language, kind, setting);
+fn setting_field(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Markup {
+    let (label, help) = field_translations::provider(language, kind, setting);
     let name = setting.key;
     let displayed = match value {
         Some(Value::Text(text)) => text.as_str(),
@@ -419,7 +419,7 @@ mod tests {
             name: "gateway",
             is_new: false,
             is_default: true,
-            is_only: false,
+            is_only_provider: false,
             used_by: &[],
             form,
             problem: None,
@@ -432,21 +432,21 @@ mod tests {
 
     #[test]
     fn explains_why_deletion_is_blocked() {
-        let needs = [ProviderUsage { policy: "texts".into(), after: None }];
+        let usages = [ProviderUsage { policy: "texts".into(), predecessor: None }];
         let provider = provider(None);
         assert!(page(&provider).contains("The default provider cannot be deleted"));
-        let named = Provider { used_by: &needs, ..provider.clone() };
-        assert!(page(&named).contains("/manage/policies/texts") && !page(&named).contains("ask=remove"));
-        let only = Provider { is_only: true, ..provider.clone() };
+        let in_use = Provider { used_by: &usages, ..provider.clone() };
+        assert!(page(&in_use).contains("/manage/policies/texts") && !page(&in_use).contains("ask=remove"));
+        let only = Provider { is_only_provider: true, ..provider.clone() };
         assert!(page(&only).contains("ask=remove"));
         assert!(!page(&Provider { may_write: false, ..only }).contains("ask=remove"));
     }
 
     #[test]
     fn submitted_password_must_be_reentered() {
-        let of =
+        let form_with =
             |value| FormValues { values: BTreeMap::from([("PASSWORD", value)]), ..FormValues::default() };
-        let (stored, submitted) = (of(Value::Stored), of(Value::MustReenter));
+        let (stored, submitted) = (form_with(Value::Stored), form_with(Value::MustReenter));
         let page = |form: &FormValues| page(&provider(Some(form)));
         let mark = r#"autocomplete="new-password" required"#;
         assert!(page(&stored).contains("keep the stored password") && !page(&stored).contains(mark));

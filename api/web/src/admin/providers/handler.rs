@@ -11,20 +11,20 @@ use tessera_core::decide::system::provider::{
 };
 use tessera_core::decision::Refusal;
 use tessera_core::facts::ProviderTest;
-use tessera_core::message::class::ProviderClass;
+use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::secret::SecretText;
 
-use super::config::{self, Draft};
 use super::fields::{class_name, classes, fields_of};
 use super::form::{FormValues, Problem, Provider, TestResult};
+use super::form_mapping::{self, Draft};
 use super::view::{ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::layout::Section;
 
 /// Default provider timeout in seconds.
-const TIMEOUT: &str = "5";
+const DEFAULT_TIMEOUT: &str = "5";
 
 /// `GET /manage/messages`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
@@ -41,7 +41,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         AdminContext::open(&call, Section::Messages).await?.require("system/write")?;
     }
     let (channel, name) = (channel(&call)?, call.path_param("name").to_owned());
-    let all = all(&call, channel).await?;
+    let all = list_providers(&call, channel).await?;
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
     let missing = || Refusal::Other(format!("there is no {} provider {name}", channel.name()));
@@ -70,7 +70,7 @@ fn channel(call: &Call) -> Result<Channel, Refusal> {
         .ok_or_else(|| invalid("type", &format!("'{code}' is not one of sms, email, voice, push")))
 }
 
-async fn all(call: &Call, channel: Channel) -> Result<Vec<ListedProvider>, Failure> {
+async fn list_providers(call: &Call, channel: Channel) -> Result<Vec<ListedProvider>, Failure> {
     let mut all = call.run_as("system/getProvider", ListProviders).await?;
     all.retain(|provider| provider.channel == channel);
     Ok(all)
@@ -126,9 +126,9 @@ impl ProviderContext {
         };
         // If the form has no settings, the action applies to the stored provider.
         let draft = call.params.has("config").then(|| Draft::read(self.kind, &call.params));
-        let (problem, tested) = match self.run_action(&mut call, &action, draft.as_ref()).await {
+        let (problem, test_result) = match self.run_action(&mut call, &action, draft.as_ref()).await {
             Ok(ActionOutcome::Reply(reply)) => return Ok(reply),
-            Ok(ActionOutcome::Tested(tested)) => (None, Some(tested)),
+            Ok(ActionOutcome::Tested(test_result)) => (None, Some(test_result)),
             Ok(ActionOutcome::Failed(problem)) => (Some(problem), None),
             Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
                 (Some(Problem::Refused(message(&refusal))), None)
@@ -136,13 +136,13 @@ impl ProviderContext {
             Err(other) => return Err(other),
         };
         let form = draft.map(|draft| draft.redisplay(&self.initial_config())).or_else(|| self.form());
-        self.page(&call, form.as_ref(), problem.as_ref(), tested.as_ref()).await
+        self.page(&call, form.as_ref(), problem.as_ref(), test_result.as_ref()).await
     }
 
     fn initial_config(&self) -> Value {
         match &self.stored {
             Some(stored) => config(stored).unwrap_or_default(),
-            None => config::initial(self.kind),
+            None => form_mapping::default_config(self.kind),
         }
     }
 
@@ -153,12 +153,12 @@ impl ProviderContext {
                 stored.view.config.as_ref()?;
                 stored.view.timeout.clone()
             }
-            None => TIMEOUT.to_owned(),
+            None => DEFAULT_TIMEOUT.to_owned(),
         };
-        Some(FormValues { timeout, ..config::form(self.kind, &self.initial_config()) })
+        Some(FormValues { timeout, ..form_mapping::form(self.kind, &self.initial_config()) })
     }
 
-    fn named(&self) -> ProviderParams {
+    fn params(&self) -> ProviderParams {
         ProviderParams {
             channel: Some(self.channel.name().to_owned()),
             name: Some(self.name.clone()),
@@ -173,8 +173,8 @@ impl ProviderContext {
         draft: Option<&Draft>,
     ) -> Result<ActionOutcome, Failure> {
         let page = url(self.channel, &self.name);
-        let done = |what, page: &str| {
-            ActionOutcome::Reply(Flash { action: what, subject: &self.name, count: 1 }.redirect_to(page))
+        let redirect = |keyword, page: &str| {
+            ActionOutcome::Reply(Flash { action: keyword, subject: &self.name, count: 1 }.redirect_to(page))
         };
         match (action, draft) {
             ("save", Some(draft)) => {
@@ -182,11 +182,11 @@ impl ProviderContext {
                     return Ok(ActionOutcome::Failed(problem));
                 }
                 call.run_as("system/setProvider", self.definition(call, draft)?).await?;
-                Ok(done(if self.stored.is_some() { "save" } else { "create" }, &page))
+                Ok(redirect(if self.stored.is_some() { "save" } else { "create" }, &page))
             }
             ("test", draft) => {
                 let to = call.params.owned("to").filter(|to| !to.trim().is_empty());
-                let with_message = to.is_some();
+                let is_send_test = to.is_some();
                 let ProviderTest { problem, response } = match draft {
                     Some(draft) => {
                         call.run_as(
@@ -196,27 +196,27 @@ impl ProviderContext {
                         .await?
                     }
                     None => {
-                        call.run_as("system/testProvider", TestProvider { params: self.named(), to }).await?
+                        call.run_as("system/testProvider", TestProvider { params: self.params(), to }).await?
                     }
                 };
-                Ok(ActionOutcome::Tested(TestResult { problem, server_response: response, with_message }))
+                Ok(ActionOutcome::Tested(TestResult { problem, server_response: response, is_send_test }))
             }
             ("default", _) => {
                 require_changed(
-                    call.run_as("system/setDefaultProvider", SetDefaultProvider(self.named())).await?,
+                    call.run_as("system/setDefaultProvider", SetDefaultProvider(self.params())).await?,
                 )?;
-                Ok(done("default", &page))
+                Ok(redirect("default", &page))
             }
             ("remove", _) => {
                 let managed = call.params.take_secret("managed");
                 require_changed(
                     call.run_as(
                         "system/delProvider",
-                        DelProvider(ProviderParams { managed, ..self.named() }),
+                        DelProvider(ProviderParams { managed, ..self.params() }),
                     )
                     .await?,
                 )?;
-                Ok(done("remove", "/manage/messages"))
+                Ok(redirect("remove", "/manage/messages"))
             }
             _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
         }
@@ -228,9 +228,9 @@ impl ProviderContext {
         }
         let class = self.stored.as_ref().map_or(class_name(self.kind), |stored| stored.view.class.as_str());
         Ok(SetProvider {
-            params: self.named(),
+            params: self.params(),
             class: Some(class.to_owned()),
-            timeout: call.params.owned("timeout").or_else(|| Some(TIMEOUT.to_owned())),
+            timeout: call.params.owned("timeout").or_else(|| Some(DEFAULT_TIMEOUT.to_owned())),
             config: Some(SecretText::new(draft.config.clone())),
             default: false,
         })
@@ -239,12 +239,13 @@ impl ProviderContext {
     /// Checks whether saving would overwrite another provider or a concurrent change.
     async fn find_conflict(&self, call: &Call) -> Result<Option<Problem>, Failure> {
         if self.stored.is_none() {
-            let known = all(call, self.channel).await?;
-            let is_taken = known.iter().any(|provider| provider.name.as_str() == self.name);
+            let existing = list_providers(call, self.channel).await?;
+            let is_taken = existing.iter().any(|provider| provider.name.as_str() == self.name);
             return Ok(is_taken.then_some(Problem::NameTaken));
         }
-        let seen = call.params.text("seen").and_then(|seen| serde_json::from_str::<Value>(seen).ok());
-        Ok((seen != Some(self.initial_config())).then_some(Problem::Conflict))
+        let original =
+            call.params.text("seen").and_then(|original| serde_json::from_str::<Value>(original).ok());
+        Ok((original != Some(self.initial_config())).then_some(Problem::Conflict))
     }
 
     async fn page(
@@ -252,7 +253,7 @@ impl ProviderContext {
         call: &Call,
         form: Option<&FormValues>,
         problem: Option<&Problem>,
-        tested: Option<&TestResult>,
+        test_result: Option<&TestResult>,
     ) -> Result<Reply, Failure> {
         let ctx = AdminContext::open(call, Section::Messages).await?;
         let page = Provider {
@@ -261,11 +262,11 @@ impl ProviderContext {
             name: &self.name,
             is_new: self.stored.is_none(),
             is_default: self.stored.as_ref().is_some_and(|stored| stored.view.is_default),
-            is_only: self.is_only,
+            is_only_provider: self.is_only,
             used_by: self.stored.as_ref().map_or(&[], |stored| &stored.used_by),
             form,
             problem,
-            test_result: tested,
+            test_result,
             confirm_removal: call.params.text("ask") == Some("remove"),
             may_write: ctx.may("system/write"),
             csrf: &ctx.csrf,

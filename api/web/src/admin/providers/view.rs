@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::provider::ProviderUsage;
-use tessera_core::message::class::ProviderClass;
+use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
 use super::fields::{channel_label, class_label, icon, purpose};
@@ -98,7 +98,7 @@ fn item(language: Language, row: &Row) -> Markup {
 fn condition(language: Language, usage: &ProviderUsage) -> String {
     let text =
         |after| say!(language, ", if {after} cannot be reached", ", falls {after} nicht erreichbar ist");
-    usage.after.as_ref().map(text).unwrap_or_default()
+    usage.predecessor.as_ref().map(text).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -113,7 +113,7 @@ mod tests {
             kind: Some(ProviderClass::HttpSms),
             location: "sms.example.com".to_owned(),
             is_default: false,
-            used_by: vec![ProviderUsage { policy: "texts".into(), after: Some("main".into()) }],
+            used_by: vec![ProviderUsage { policy: "texts".into(), predecessor: Some("main".into()) }],
         };
         let page = ProvidersPage { rows: &[row], may_write: false }.render(Language::English).into_string();
         assert!(page.contains("Policy texts, if main cannot be reached"), "{page}");

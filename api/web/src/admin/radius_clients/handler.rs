@@ -8,7 +8,7 @@ use tessera_api_ops::radius_clients::{RadiusTestResult, read, run_test};
 use tessera_core::decide::system::radius_clients::{ListRadiusClients, RemoveRadiusClient, SetRadiusClient};
 use tessera_core::decision::Refusal;
 
-use super::view::{Dialog, RadiusClientRow, RadiusClientsPage, TestResult, created};
+use super::view::{Dialog, RadiusClientRow, RadiusClientsPage, TestResult, new_secret_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
@@ -39,7 +39,7 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
                 let ctx = AdminContext::open(call, Section::Settings).await?;
                 return Ok(ctx.page(
                     Tab::Radius.name(ctx.language),
-                    &created(ctx.language, &name, secret.expose()),
+                    &new_secret_page(ctx.language, &name, secret.expose()),
                     None,
                 ));
             }
@@ -68,7 +68,7 @@ fn read_form(params: &Params) -> RadiusClientRow {
 
 async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
-    let listed = call.run_as("system/getRadiusClients", ListRadiusClients).await?.into_iter().map(|client| {
+    let rows = call.run_as("system/getRadiusClients", ListRadiusClients).await?.into_iter().map(|client| {
         RadiusClientRow {
             name: client.name.to_string(),
             addresses: client.addresses().join(", "),
@@ -77,10 +77,10 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
             allows_unsigned: client.record.allows_unsigned,
         }
     });
-    let (clients, params, node) = (listed.collect::<Vec<_>>(), &call.params, &call.shared.node);
+    let (clients, params, node) = (rows.collect::<Vec<_>>(), &call.params, &call.shared.node);
     let stored = clients.iter().find(|client| Some(client.name.as_str()) == params.text("about"));
     let selected = if params.has("action") { Some(read_form(params)) } else { stored.cloned() };
-    let ask = match (params.text("action").or(params.text("ask")), selected) {
+    let dialog = match (params.text("action").or(params.text("ask")), selected) {
         (Some("create"), selected) => Dialog::Create(selected.unwrap_or_default()),
         (Some("edit"), Some(selected)) => Dialog::Edit(selected),
         (Some("remove"), Some(selected)) => Dialog::Remove(selected.name),
@@ -92,11 +92,11 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
         clients,
         realms: node.configuration().realms.keys().map(ToString::to_string).collect(),
         node: node.name(),
-        listening: node.config().radius.describe_listeners(),
+        listeners: node.config().radius.describe_listeners(),
         dropped: dropped
             .map(|(reason, from, at)| (reason, from.to_string(), ctx.timestamp(call, at)))
             .collect(),
-        dialog: ask,
+        dialog,
         problem,
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,

@@ -47,7 +47,7 @@ pub(crate) struct RadiusClientsPage<'a> {
     pub(crate) clients: Vec<RadiusClientRow>,
     pub(crate) realms: Vec<String>,
     pub(crate) node: &'a str,
-    pub(crate) listening: Vec<String>,
+    pub(crate) listeners: Vec<String>,
     /// Recently dropped packets, with their source addresses.
     pub(crate) dropped: Vec<(DropReason, String, Timestamp)>,
     pub(crate) dialog: Dialog,
@@ -85,12 +85,12 @@ impl RadiusClientsPage<'_> {
                              anderer Geräte werden ignoriert.")) }
                     }
                 }
-                @if self.listening.is_empty() {
+                @if self.listeners.is_empty() {
                     p { (say!(language, "RADIUS is not enabled on {node}. Set radius.listen in each node’s configuration.",
                         "RADIUS ist auf {node} nicht aktiviert. Setzen Sie radius.listen in der Konfiguration jedes \
                          Knotens.")) }
                 } @else {
-                    p.soft.small { (say!(language, "{node} listens on {0}.", "{node} lauscht auf {0}.", self.listening.join(", "))) }
+                    p.soft.small { (say!(language, "{node} listens on {0}.", "{node} lauscht auf {0}.", self.listeners.join(", "))) }
                 }
             }
         }
@@ -132,7 +132,7 @@ impl RadiusClientsPage<'_> {
                 "create",
                 save,
             ),
-            Dialog::Edit(known) => (known.name.clone(), self.fields(language, known, false), "edit", save),
+            Dialog::Edit(client) => (client.name.clone(), self.fields(language, client, false), "edit", save),
             Dialog::Test(name, test_result) => {
                 let title = say!(language, "Test a login via {name}", "Anmeldung über {name} testen");
                 (title, test_result.fields(language, name), "try", language.say("Log in", "Anmelden"))
@@ -171,7 +171,7 @@ impl RadiusClientsPage<'_> {
         if realms.iter().all(|(realm, _)| *realm != client.realm) {
             realms.push((&client.realm, &client.realm));
         }
-        let without_secret = match is_new {
+        let secret_help = match is_new {
             true => language.say("Leave empty to generate one.", "Leer lassen, um eines zu erzeugen."),
             false => language
                 .say("Leave empty to keep the current secret.", "Leer lassen, um das bisherige zu behalten."),
@@ -185,7 +185,7 @@ impl RadiusClientsPage<'_> {
             (text_field("address", &client.addresses, language.say("Addresses", "Adressen"),
                 language.say("Source IP addresses or networks: 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients: 192.0.2.10, 10.1.0.0/16")))
             (field("realm", "Realm", "", None, &dropdown("realm", &realms, &client.realm)))
-            (field("secret", language.say("Shared secret", "Shared Secret"), without_secret, None, &password("secret")))
+            (field("secret", language.say("Shared secret", "Shared Secret"), secret_help, None, &password("secret")))
             (text_field("certificate", &client.certificate, language.say("Certificate hostname", "Hostname im Zertifikat"),
                 language.say("Only for RADIUS over TLS, instead of a secret.", "Nur für RADIUS über TLS, statt eines Shared Secrets.")))
             (checkbox("allow_unsigned", "1", client.allows_unsigned, language.say("Allow requests without a Message-Authenticator (legacy devices)",
@@ -228,7 +228,7 @@ fn password(name: &str) -> Markup {
 }
 
 /// Renders a newly generated shared secret. This is the only time that the secret is shown.
-pub(crate) fn created(language: Language, name: &str, secret: &str) -> Markup {
+pub(crate) fn new_secret_page(language: Language, name: &str, secret: &str) -> Markup {
     let title = &say!(language, "Shared secret for {name}", "Shared Secret für {name}");
     let text = language.say(
         "Copy it now. It will not be shown again.",

@@ -4,8 +4,8 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::tokens::show::ShowTokens;
-use tessera_core::decide::users::overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm};
+use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
@@ -22,26 +22,26 @@ use crate::layout::Section;
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let name = RealmName::normalized(call.path_param("name"));
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
-    let all = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
-    let realm = all.realms.iter().find(|realm| realm.name == name);
+    let overview = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
+    let realm = overview.realms.iter().find(|realm| realm.name == name);
     let realm = realm.ok_or_else(|| Refusal::Other(format!("there is no realm {name}")))?;
     let problem = match call.params.text("action") {
         None => None,
-        Some(action) => match run_action(&call, action, realm, &all).await {
+        Some(action) => match run_action(&call, action, realm, &overview).await {
             Ok(reply) => return Ok(reply),
             Err(failure) => Some(refusal(failure)?.to_string()),
         },
     };
     let removal = match call.params.text("ask") {
-        Some("remove") if problem.is_none() => Some(tokens(&call, &ctx, &name).await?),
+        Some("remove") if problem.is_none() => Some(count_tokens(&call, &ctx, &name).await?),
         _ => None,
     };
-    let members: Vec<Member> = realm.resolvers.iter().map(|spec| member(spec, &all)).collect();
-    let known: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
+    let members: Vec<Member> = realm.resolvers.iter().map(|spec| member(spec, &overview)).collect();
+    let member_names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
     let page = RealmPage {
         name: name.as_str(),
         members: &members,
-        others: &other_resolvers(&all, &known),
+        others: &other_resolvers(&overview, &member_names),
         is_default: realm.default,
         is_admin: realm.admin,
         removal,
@@ -53,25 +53,25 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     Ok(ctx.page_with_flash(&call, name.as_str(), &page.render(ctx.language)))
 }
 
-fn member(spec: &ResolverSpec, all: &ResolverOverview) -> Member {
-    let view = all.resolvers.iter().map(|(view, _)| view).find(|view| view.spec == *spec);
+fn member(spec: &ResolverSpec, overview: &ResolverOverview) -> Member {
+    let view = overview.resolvers.iter().map(|(view, _)| view).find(|view| view.spec == *spec);
     Member {
         name: name_of(spec).to_owned(),
         kind: view.map_or(ResolverType::Directory, fields::kind),
-        is_reachable: view.is_some() && !all.unavailable.contains_key(spec),
+        is_reachable: view.is_some() && !overview.unavailable.contains_key(spec),
     }
 }
 
 /// Counts the realm's tokens, if the administrator may view them.
-async fn tokens(call: &Call, ctx: &AdminContext, realm: &RealmName) -> Result<Option<u64>, Failure> {
-    if !ctx.rights.has_in("admin/show", std::slice::from_ref(realm)) {
+async fn count_tokens(call: &Call, ctx: &AdminContext, realm: &RealmName) -> Result<Option<u64>, Failure> {
+    if !ctx.rights.has_in_realms("admin/show", std::slice::from_ref(realm)) {
         return Ok(None);
     }
     let show = ShowTokens {
         view_realm: Some(realm.to_string()),
         page: Some("1".to_owned()),
         page_size: Some("1".to_owned()),
-        any_page: true,
+        allow_past_end: true,
         strict: true,
         ..ShowTokens::default()
     };
@@ -82,10 +82,10 @@ async fn run_action(
     call: &Call,
     action: &str,
     realm: &RealmView,
-    all: &ResolverOverview,
+    overview: &ResolverOverview,
 ) -> Result<Reply, Failure> {
-    let (name, own) = (&realm.name, realm_url(realm.name.as_str()));
-    let what = match action {
+    let (name, page_url) = (&realm.name, realm_url(realm.name.as_str()));
+    let flash_action = match action {
         "remove" => {
             call.run_as("system/delRealm", DelRealm { realm: Some(name.to_string()) }).await?;
             return Ok(
@@ -102,20 +102,20 @@ async fn run_action(
         }
         _ => {
             let resolver = call.params.text("store").unwrap_or_default();
-            let specs = rearranged(action, resolver, realm, all);
+            let specs = edit_members(action, resolver, realm, overview);
             set_realm(call, name, &specs).await?;
             "save"
         }
     };
-    Ok(Flash { action: what, subject: name.as_str(), count: 1 }.redirect_to(&own))
+    Ok(Flash { action: flash_action, subject: name.as_str(), count: 1 }.redirect_to(&page_url))
 }
 
 /// Returns the realm's resolvers after moving one up, removing one or adding one.
-fn rearranged<'a>(
+fn edit_members<'a>(
     action: &str,
     resolver: &str,
     realm: &'a RealmView,
-    all: &'a ResolverOverview,
+    overview: &'a ResolverOverview,
 ) -> Vec<&'a ResolverSpec> {
     let mut specs: Vec<&ResolverSpec> = realm.resolvers.iter().collect();
     let index = specs.iter().position(|spec| name_of(spec) == resolver);
@@ -125,7 +125,7 @@ fn rearranged<'a>(
             specs.remove(index);
         }
         ("add", None) => {
-            let views = all.resolvers.iter().map(|(view, _)| view);
+            let views = overview.resolvers.iter().map(|(view, _)| view);
             specs.extend(views.filter(|view| view.name == resolver).map(|view| &view.spec));
         }
         _ => {}
@@ -152,7 +152,7 @@ mod tests {
         };
         let all = ResolverOverview::default();
         let names = |action: &str, resolver: &str| {
-            rearranged(action, resolver, &realm, &all).iter().map(|spec| name_of(spec)).collect::<Vec<_>>()
+            edit_members(action, resolver, &realm, &all).iter().map(|spec| name_of(spec)).collect::<Vec<_>>()
         };
         assert_eq!(names("up", "three"), ["one", "three", "two"]);
         assert_eq!(names("up", "one"), ["one", "two", "three"]);

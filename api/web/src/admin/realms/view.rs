@@ -77,14 +77,14 @@ impl RealmPage<'_> {
     }
 
     fn buttons(&self, language: Language) -> Markup {
-        let own = realm_url(self.name);
+        let page_url = realm_url(self.name);
         let users = format!("/manage/users?realm={}", url_encode(self.name));
         html! {
             @if self.may_list_users { (button("", &users, Some(Icon::People), language.say("Users", "Benutzer"))) }
             @if self.may_change && !self.is_admin {
                 @if self.is_default { (self.action_button("", "no-default", language.say("Unset as default", "Standard aufheben"))) }
                 @else { (self.action_button("", "default", language.say("Make default", "Zum Standard machen"))) }
-                (button("stop", &format!("{own}?ask=remove"), None, language.say("Delete…", "Löschen…")))
+                (button("stop", &format!("{page_url}?ask=remove"), None, language.say("Delete…", "Löschen…")))
             }
         }
     }
@@ -138,7 +138,7 @@ impl RealmPage<'_> {
 
     fn render_dialog(&self, language: Language, tokens: Option<u64>) -> Markup {
         let name = self.name;
-        let leaving = match tokens {
+        let token_note = match tokens {
             None => language
                 .say("Its tokens will be removed from the realm.", "Die Token werden aus dem Realm entfernt.")
                 .to_owned(),
@@ -158,7 +158,7 @@ impl RealmPage<'_> {
                 )
             }
         };
-        let stays = language.say(
+        let resolver_note = language.say(
             " Its resolvers and the policies that refer to it are kept.",
             " Seine Resolver und Richtlinien bleiben erhalten.",
         );
@@ -166,7 +166,7 @@ impl RealmPage<'_> {
             "card question boxed",
             &html! {
                 h2 { (say!(language, "Delete the realm {name}?", "Den Realm {name} löschen?")) }
-                p { (leaving) (stays) }
+                p { (token_note) (resolver_note) }
                 div.buttons {
                     button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
                     (button("", &realm_url(name), None, language.say("Cancel", "Abbrechen")))

@@ -7,8 +7,8 @@ use tessera_api_http::error::{Failure, message};
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::reporting::trend::{Steps, delete_old, trends};
-use tessera_core::decide::reports::count::{Counts, TokenStatus};
 use tessera_core::decide::reports::count_history::ReportedStatuses;
+use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
 use tessera_core::policy::NO_REALM;
 use tessera_core::time::{DateTime, UnixMillis};
@@ -21,7 +21,7 @@ use crate::components::Timestamp;
 use crate::components::timestamp::Day;
 use crate::layout::Section;
 
-const ADDRESS: &str = "/manage/reports";
+const PAGE: &str = "/manage/reports";
 const DAY_MS: u64 = 86_400_000;
 /// Default age in days beyond which report data is deleted.
 const DEFAULT_RETENTION_DAYS: u64 = 365;
@@ -35,7 +35,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         None => None,
         Some("forget") => match delete_old(&call).await {
             Ok((date, _)) => {
-                return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(ADDRESS));
+                return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(PAGE));
             }
             Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => Some(message(&refusal)),
             Err(other) => return Err(other),
@@ -45,26 +45,27 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
     let (rows, all) = current_counts(&call, &ctx).await?.unzip();
     let has_dialog = problem.is_some() || call.params.text("ask") == Some("forget");
-    let (period, misread) = match Steps::read(&call.params, ctx.now) {
+    let (period, period_error) = match Steps::read(&call.params, ctx.now) {
         Ok(period) => (period, None),
         Err(refusal) => (Steps::last_30_days(ctx.now), Some(message(&refusal))),
     };
-    let past = match ctx.may("reporting.access/period") {
+    let history = match ctx.may("reporting.access/period") {
         true => Some(TrendData::find(&call, &ctx, period).await?),
         false => None,
     };
-    if rows.is_none() && past.is_none() {
+    if rows.is_none() && history.is_none() {
         ctx.require("monitoring/tokens")?;
     }
-    let old = iso(UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS)));
-    let forget = Some(old.as_str()).filter(|_| has_dialog && ctx.may("reporting.access/delete_before"));
-    let past = past.as_ref().map(|past| past.to_view(&ctx, forget));
-    let problem = problem.or(misread);
+    let cutoff = iso_date(UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS)));
+    let purge_before =
+        Some(cutoff.as_str()).filter(|_| has_dialog && ctx.may("reporting.access/delete_before"));
+    let history = history.as_ref().map(|history| history.to_view(&ctx, purge_before));
+    let problem = problem.or(period_error);
     let page = Reports {
         today: rows.as_deref(),
-        all: all.unwrap_or_default(),
+        totals: all.unwrap_or_default(),
         may_count_users: ctx.may("monitoring/userinfo"),
-        history: past.as_ref(),
+        history: history.as_ref(),
         problem: problem.as_deref(),
         csrf: &ctx.csrf,
     };
@@ -85,33 +86,33 @@ async fn current_counts(
     }
     let (realms, status) = (ALL_REALMS.to_owned(), "active,assigned".to_owned());
     let found = call.run_as("monitoring/tokens", CountTokens { realms, status }).await?;
-    let mut all = numbers(&found.summary);
+    let mut all = realm_counts(&found.summary);
     let mut rows: Vec<(String, RealmCounts)> =
-        found.realms.iter().map(|(realm, counts)| (name(realm), numbers(counts))).collect();
+        found.realms.iter().map(|(realm, counts)| (name(realm), realm_counts(counts))).collect();
     if call.params.text("people") == Some("yes") && ctx.may("monitoring/userinfo") {
         // A resolver can be in several realms. Count its users only once.
-        let mut different = BTreeMap::new();
+        let mut per_resolver = BTreeMap::new();
         for (realm, resolvers) in
             call.run_as("monitoring/userinfo", CountUsers { realms: ALL_REALMS.to_owned() }).await?
         {
             if let Some((_, numbers)) = rows.iter_mut().find(|(name, _)| *name == realm.as_str()) {
                 numbers.users = Some(resolvers.values().sum());
             }
-            different.extend(resolvers);
+            per_resolver.extend(resolvers);
         }
-        all.users = Some(different.values().sum());
+        all.users = Some(per_resolver.values().sum());
     }
     Ok(Some((rows, all)))
 }
 
-fn numbers(counts: &Counts) -> RealmCounts {
-    let of =
+fn realm_counts(counts: &Counts) -> RealmCounts {
+    let count =
         |name| TokenStatus::parse(name).and_then(|status| counts.get(&status)).copied().unwrap_or_default();
     RealmCounts {
-        tokens: of("total"),
-        enabled: of("active"),
-        assigned: of("assigned"),
-        owners: of("total users"),
+        tokens: count("total"),
+        enabled: count("active"),
+        assigned: count("assigned"),
+        owners: count("total users"),
         users: None,
     }
 }
@@ -139,15 +140,15 @@ impl TrendData {
             }
             false => true,
         };
-        let realm_trends = found.into_iter().map(|(realm, course)| TrendChart {
+        let realm_trends = found.into_iter().map(|(realm, trend)| TrendChart {
             realm: name(&realm),
-            steps: course.steps,
-            highest: course.highest.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
-            all_time_peak: course.all_time,
+            steps: trend.steps,
+            highest: trend.highest.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
+            all_time_peak: trend.all_time,
         });
         Ok(Self {
-            from: iso(period.from),
-            to: iso(UnixMillis(period.to.0.saturating_sub(DAY_MS))),
+            from: iso_date(period.from),
+            to: iso_date(UnixMillis(period.to.0.saturating_sub(DAY_MS))),
             status: status.name(),
             days: period.days,
             step_starts: period.start_times().map(|at| date(ctx.now, at)).collect(),
@@ -156,7 +157,7 @@ impl TrendData {
         })
     }
 
-    fn to_view<'p>(&'p self, ctx: &AdminContext, forget: Option<&'p str>) -> TrendSection<'p> {
+    fn to_view<'p>(&'p self, ctx: &AdminContext, purge_before: Option<&'p str>) -> TrendSection<'p> {
         TrendSection {
             from: &self.from,
             to: &self.to,
@@ -167,24 +168,24 @@ impl TrendData {
             is_recorded: self.is_recorded,
             may_export: ctx.may("reporting.access/show"),
             may_purge: ctx.may("reporting.access/delete_before"),
-            purge_before: forget,
+            purge_before,
         }
     }
 }
 
 /// Formats a date as `YYYY-MM-DD`.
-fn iso(at: UnixMillis) -> String {
+fn iso_date(at: UnixMillis) -> String {
     at.format("%F")
 }
 
 /// Returns a report date. Reports use UTC days, so they never say "today" or "yesterday".
 fn date(now: UnixMillis, at: UnixMillis) -> Timestamp {
     let (of, today) = (DateTime::of(at), DateTime::of(now));
-    let small = |number: u64| u8::try_from(number).unwrap_or_default();
-    let (month, day) = (small(of.month), small(of.day));
+    let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();
+    let (month, day) = (to_u8(of.month), to_u8(of.day));
     let day = match of.year == today.year {
         true => Day::ThisYear { month, day },
         false => Day::Other { year: u16::try_from(of.year).unwrap_or(u16::MAX), month, day },
     };
-    Timestamp { exact: iso(at), day, hour: small(of.hour), minute: small(of.minute) }
+    Timestamp { exact: iso_date(at), day, hour: to_u8(of.hour), minute: to_u8(of.minute) }
 }

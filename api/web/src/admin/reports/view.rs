@@ -52,14 +52,14 @@ pub(crate) struct Reports<'a> {
     /// Counts per realm, with an empty name for no realm. `None` without permission to view them.
     pub(crate) today: Option<&'a [(String, RealmCounts)]>,
     /// Totals. A token in several realms counts once.
-    pub(crate) all: RealmCounts,
+    pub(crate) totals: RealmCounts,
     pub(crate) may_count_users: bool,
     pub(crate) history: Option<&'a TrendSection<'a>>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
 
-const ADDRESS: &str = "/manage/reports";
+const PAGE: &str = "/manage/reports";
 
 /// The selectable token statuses, by their LinOTP names.
 const STATES: [(&str, [&str; 2]); 6] = [
@@ -98,7 +98,7 @@ impl Reports<'_> {
     }
 
     fn today(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
-        let counted = self.all.users.is_some();
+        let has_user_counts = self.totals.users.is_some();
         let line = |name: &str, numbers: &RealmCounts| {
             let RealmCounts { tokens, enabled, assigned, owners, users } = *numbers;
             let (disabled, unassigned) = (tokens.saturating_sub(enabled), tokens.saturating_sub(assigned));
@@ -106,7 +106,7 @@ impl Reports<'_> {
                 tr {
                     th scope="row" { (name) }
                     @for count in [tokens, enabled, disabled, assigned, unassigned, owners] { td.end { (language.number(count)) } }
-                    @if counted { td.end { (number(language, users)) } }
+                    @if has_user_counts { td.end { (number(language, users)) } }
                 }
             }
         };
@@ -114,8 +114,8 @@ impl Reports<'_> {
             section #today {
                 div.head {
                     h2 { (language.say("Today", "Heute")) }
-                    @if self.may_count_users && !counted {
-                        a.small href={ (ADDRESS) "?people=yes" } data-part="today" {
+                    @if self.may_count_users && !has_user_counts {
+                        a.small href={ (PAGE) "?people=yes" } data-part="today" {
                             (language.say("Count all users", "Alle Benutzer zählen"))
                         }
                     }
@@ -131,11 +131,11 @@ impl Reports<'_> {
                                 th.end { (language.say("Assigned", "Zugewiesen")) }
                                 th.end { (language.say("Unassigned", "Nicht zugewiesen")) }
                                 th.end { (language.say("Users with tokens", "Benutzer mit Token")) }
-                                @if counted { th.end { (language.say("Users", "Benutzer")) } }
+                                @if has_user_counts { th.end { (language.say("Users", "Benutzer")) } }
                             }
                         }
                         tbody { @for (name, numbers) in rows { (line(realm(language, name), numbers)) } }
-                        @if rows.len() > 1 { tfoot { (line(language.say("Total", "Gesamt"), &self.all)) } }
+                        @if rows.len() > 1 { tfoot { (line(language.say("Total", "Gesamt"), &self.totals)) } }
                     }
                 }
             }
@@ -145,12 +145,12 @@ impl Reports<'_> {
 
 impl TrendSection<'_> {
     fn render(&self, language: Language, csrf: &str) -> Markup {
-        let known = self.trends.iter().any(|trend| trend.all_time_peak.is_some());
+        let has_data = self.trends.iter().any(|trend| trend.all_time_peak.is_some());
         html! {
             section #past {
                 div.head { h2 { (language.say("Over time", "Verlauf")) } }
                 @if !self.is_recorded { (reporting_disabled_note(language)) }
-                @if known {
+                @if has_data {
                     (self.filter_form(language))
                     (self.table(language))
                     (self.steps(language))
@@ -159,8 +159,8 @@ impl TrendSection<'_> {
                 }
                 @if let Some(day) = self.purge_before {
                     (purge_dialog(language, day, csrf))
-                } @else if self.may_purge && known {
-                    p { (button("stop", &format!("{ADDRESS}?ask=forget"), None, language.say("Delete old data…", "Alte Daten löschen…"))) }
+                } @else if self.may_purge && has_data {
+                    p { (button("stop", &format!("{PAGE}?ask=forget"), None, language.say("Delete old data…", "Alte Daten löschen…"))) }
                 }
             }
         }
@@ -169,7 +169,7 @@ impl TrendSection<'_> {
     fn filter_form(&self, language: Language) -> Markup {
         let states = STATES.map(|(name, [english, german])| (name, language.say(english, german)));
         html! {
-            form.period action=(ADDRESS) {
+            form.period action=(PAGE) {
                 (field("status", language.say("Metric", "Kennzahl"), "", None, &dropdown("status", &states, self.status)))
                 (field("from", language.say("From", "Von"), "", None, &text("from", "date", self.from)))
                 (field("to", language.say("To", "Bis"), "", None, &text("to", "date", self.to)))
@@ -274,7 +274,7 @@ fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
         (field("date", language.say("Delete data before", "Daten löschen vor dem"), "", None, &text("date", "date", day)))
         div.buttons {
             button.button name="action" value="forget" { (language.say("Delete", "Löschen")) }
-            (button("", ADDRESS, None, language.say("Cancel", "Abbrechen")))
+            (button("", PAGE, None, language.say("Cancel", "Abbrechen")))
         }
     };
     Note {
@@ -284,7 +284,7 @@ fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
             "The data is deleted from all reports, in every realm you can view. This cannot be undone.",
             "Die Daten werden in allen für Sie sichtbaren Realms gelöscht. Das lässt sich nicht rückgängig machen.",
         ),
-        buttons: Some(Form { action: ADDRESS, csrf }.wrap("question", &content)),
+        buttons: Some(Form { action: PAGE, csrf }.wrap("question", &content)),
     }
     .inline()
 }
@@ -295,14 +295,14 @@ const HEIGHT: u64 = 100;
 /// Renders a step chart. `top` is the maximum across all charts, so that they share one scale.
 fn chart(language: Language, steps: &[Option<u64>], top: u64) -> Markup {
     let mut path = String::new();
-    let mut is_drawn = false;
+    let mut has_previous = false;
     for (index, count) in steps.iter().enumerate() {
         if let Some(count) = count {
             let height = HEIGHT - (count.saturating_mul(HEIGHT) / top.max(1)).min(HEIGHT);
-            let begin = if is_drawn { format!("V{height}") } else { format!("M{index} {height}") };
+            let begin = if has_previous { format!("V{height}") } else { format!("M{index} {height}") };
             path += &format!("{begin}H{}", index + 1);
         }
-        is_drawn = count.is_some();
+        has_previous = count.is_some();
     }
     let [first, last] = [steps.iter().flatten().next(), steps.iter().flatten().next_back()]
         .map(|count| number(language, count.copied()));
@@ -330,7 +330,7 @@ mod tests {
     fn hides_sections_without_permission() {
         let page = |today| {
             let all = RealmCounts { tokens: 3, enabled: 2, assigned: 1, owners: 1, users: None };
-            Reports { today, all, may_count_users: false, history: None, problem: None, csrf: "" }
+            Reports { today, totals: all, may_count_users: false, history: None, problem: None, csrf: "" }
                 .render(Language::English)
                 .into_string()
         };

@@ -70,14 +70,14 @@ impl ResolverPage<'_> {
     }
 
     fn buttons(&self, language: Language) -> Markup {
-        let own = resolver_url(self.name);
+        let page_url = resolver_url(self.name);
         let copy = format!("/manage/stores/new?from={}", form::url_encode(self.name));
         html! {
             @if self.kind != ResolverType::Imported { (button("", &copy, None, language.say("Duplicate", "Duplizieren"))) }
             @if !self.targets.is_empty() {
-                (button("", &format!("{own}?ask=move"), Some(Icon::Swap), language.say("Move tokens…", "Token verschieben…")))
+                (button("", &format!("{page_url}?ask=move"), Some(Icon::Swap), language.say("Move tokens…", "Token verschieben…")))
             }
-            (button("stop", &format!("{own}?ask=remove"), None, language.say("Delete…", "Löschen…")))
+            (button("stop", &format!("{page_url}?ask=remove"), None, language.say("Delete…", "Löschen…")))
         }
     }
 

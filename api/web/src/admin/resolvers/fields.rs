@@ -116,7 +116,7 @@ pub(crate) fn preset(kind: ResolverType) -> Values {
     }
 }
 
-pub(crate) fn stored(view: &ResolverView) -> Values {
+pub(crate) fn stored_values(view: &ResolverView) -> Values {
     let display_field = |(name, text): (&String, &String)| {
         let text = if is_mapping(name) { format_mapping(text) } else { text.clone() };
         (name.clone(), text)
@@ -126,8 +126,8 @@ pub(crate) fn stored(view: &ResolverView) -> Values {
 
 /// Overlays the submitted values, except for secrets.
 pub(crate) fn with_submitted(mut values: Values, params: &Params) -> Values {
-    let sent = params.iter().filter(|(name, _)| !is_secret(name));
-    values.extend(sent.map(|(name, text)| (name.to_owned(), text.to_owned())));
+    let submitted = params.iter().filter(|(name, _)| !is_secret(name));
+    values.extend(submitted.map(|(name, text)| (name.to_owned(), text.to_owned())));
     values
 }
 
@@ -148,11 +148,11 @@ pub(crate) fn to_parameters(before: &Values, params: &Params) -> Result<BTreeMap
 /// Turns bare hostnames into URLs. A list of URLs is left untouched, since any change requires re-entering the
 /// password.
 fn ldap_urls(text: &str) -> String {
-    let is_name = |server: &str| !server.trim().is_empty() && !server.contains("://");
-    if !text.split(',').any(is_name) {
+    let is_bare_host = |server: &str| !server.trim().is_empty() && !server.contains("://");
+    if !text.split(',').any(is_bare_host) {
         return text.to_owned();
     }
-    let address = |server: &str| match is_name(server) {
+    let address = |server: &str| match is_bare_host(server) {
         true => format!("ldap://{}", server.trim()),
         false => server.trim().to_owned(),
     };

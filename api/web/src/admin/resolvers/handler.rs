@@ -4,9 +4,9 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::users::overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
 use tessera_core::decide::users::resolver::ResolverView;
+use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
@@ -24,12 +24,12 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             Ok(reply) => Ok(reply),
             Err(failure) => {
                 let problem = refusal(failure)?.to_string();
-                let given = NewRealm {
+                let submitted = NewRealm {
                     name: call.params.owned("realm").unwrap_or_default(),
                     resolvers: call.params.list("stores"),
                     problem: Some(problem),
                 };
-                render_page(&call, Some(given)).await
+                render_page(&call, Some(submitted)).await
             }
         };
     }
@@ -39,10 +39,10 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 async fn render_page(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Resolvers).await?;
-    let all = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
+    let overview = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
     let resolvers: Vec<ResolverRow> =
-        all.resolvers.iter().map(|(view, realms)| resolver_row(view, realms, &all)).collect();
-    let realms: Vec<Realm> = all.realms.iter().map(realm_row).collect();
+        overview.resolvers.iter().map(|(view, realms)| resolver_row(view, realms, &overview)).collect();
+    let realms: Vec<Realm> = overview.realms.iter().map(realm_row).collect();
     let page = ResolversPage {
         resolvers: &resolvers,
         realms: &realms,
@@ -122,10 +122,10 @@ pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
 }
 
 /// Returns the names of all user resolvers except those in `excluded`.
-pub(crate) fn other_resolvers(all: &ResolverOverview, known: &[&str]) -> Vec<String> {
+pub(crate) fn other_resolvers(all: &ResolverOverview, excluded: &[&str]) -> Vec<String> {
     let views = all.resolvers.iter().map(|(view, _)| view);
     let others = views.filter(|view| {
-        fields::kind(view) != ResolverType::Administrators && !known.contains(&view.name.as_str())
+        fields::kind(view) != ResolverType::Administrators && !excluded.contains(&view.name.as_str())
     });
     others.map(|view| view.name.clone()).collect()
 }

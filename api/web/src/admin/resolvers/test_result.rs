@@ -7,7 +7,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::resolver_failure::ResolverFailure;
 
 use super::view::{ResolverType, user_count};
-use super::{diagnosis, fields};
+use super::{error_advice, fields};
 use crate::components::form::{dropdown, text};
 use crate::components::{Note, Tone, field};
 
@@ -130,7 +130,7 @@ impl TestResult {
                         buttons: None,
                     }.inline())
                     (table(language, sample))
-                    @if !note.is_empty() { (incomplete(language, note)) }
+                    @if !note.is_empty() { (incomplete_warning(language, note)) }
                     @if *is_unencrypted { (unencrypted_warning(language)) }
                 }
             }
@@ -139,7 +139,7 @@ impl TestResult {
 }
 
 pub(crate) fn failure(language: Language, ResolverFailure { cause, message }: &ResolverFailure) -> Markup {
-    error_note(diagnosis::title(language, cause), &diagnosis::advice(language, cause), message)
+    error_note(error_advice::title(language, cause), &error_advice::advice(language, cause), message)
 }
 
 fn error_note(title: &str, help: &str, details: &str) -> Markup {
@@ -153,7 +153,7 @@ fn error_note(title: &str, help: &str, details: &str) -> Markup {
     }
 }
 
-fn incomplete(language: Language, note: &str) -> Markup {
+fn incomplete_warning(language: Language, note: &str) -> Markup {
     html! {
         div.note.warn {
             (Tone::Warn.icon())

@@ -161,7 +161,7 @@ impl ResolversPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let has_resolvers = self.user_resolvers().next().is_some();
         let has_user_realm = self.realms.iter().any(|realm| !realm.is_admin);
-        let creates_realm =
+        let show_realm_form =
             self.may_change && (self.new_realm.is_some() || (has_resolvers && !has_user_realm));
         html! {
             div.work.person {
@@ -172,9 +172,9 @@ impl ResolversPage<'_> {
                     }
                 }
                 @if !has_user_realm { (self.first_steps(language, has_resolvers)) }
-                @if creates_realm { (self.realm_form(language)) }
+                @if show_realm_form { (self.realm_form(language)) }
                 @if !self.resolvers.is_empty() { (self.list(language)) }
-                @if !self.realms.is_empty() { (self.realms(language, creates_realm)) }
+                @if !self.realms.is_empty() { (self.realms(language, show_realm_form)) }
             }
         }
     }
@@ -230,12 +230,12 @@ impl ResolversPage<'_> {
         }
     }
 
-    fn realms(&self, language: Language, creates_realm: bool) -> Markup {
+    fn realms(&self, language: Language, show_realm_form: bool) -> Markup {
         html! {
             section {
                 div.head {
                     h2 { "Realms" }
-                    @if self.may_change && !creates_realm && self.user_resolvers().next().is_some() {
+                    @if self.may_change && !show_realm_form && self.user_resolvers().next().is_some() {
                         (button("bare", "/manage/stores?ask=realm", Some(Icon::Plus), language.say("New realm…", "Neuer Realm…")))
                     }
                 }
@@ -259,16 +259,16 @@ impl ResolversPage<'_> {
     }
 
     fn realm_form(&self, language: Language) -> Markup {
-        let given = self.new_realm.cloned().unwrap_or_default();
-        let only = self.user_resolvers().count() == 1;
+        let submitted = self.new_realm.cloned().unwrap_or_default();
+        let is_single = self.user_resolvers().count() == 1;
         let content = html! {
             h2 { (language.say("New realm", "Neuer Realm")) }
             (field("realm", language.say("Name", "Name"), language.say("Users can append it to their username: alice@office", "Kann an den Benutzernamen angehängt werden: alice@office"),
-                given.problem.as_deref(), &text("realm", "text", &given.name)))
+                submitted.problem.as_deref(), &text("realm", "text", &submitted.name)))
             fieldset {
                 legend.label { (language.say("Resolvers", "Resolver")) }
                 @for resolver in self.user_resolvers() {
-                    (checkbox("stores[]", &resolver.name, only || given.resolvers.contains(&resolver.name), &resolver.name))
+                    (checkbox("stores[]", &resolver.name, is_single || submitted.resolvers.contains(&resolver.name), &resolver.name))
                 }
             }
             div.buttons {
@@ -280,8 +280,8 @@ impl ResolversPage<'_> {
     }
 }
 
-pub(crate) fn reachability_badge(language: Language, answers: bool) -> Markup {
-    if answers {
+pub(crate) fn reachability_badge(language: Language, is_reachable: bool) -> Markup {
+    if is_reachable {
         StatusStyle::Healthy.badge(&language.say("Reachable", "Erreichbar"))
     } else {
         StatusStyle::Error.badge(&language.say("Unreachable", "Nicht erreichbar"))

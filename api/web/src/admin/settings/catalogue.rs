@@ -1,8 +1,8 @@
 //! The known settings, with their labels and types. Keys match LinOTP's, which scripts and support tickets use.
 
+mod linotp_compat;
 mod security;
 pub(crate) mod table;
-mod unused;
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -47,7 +47,7 @@ pub(crate) struct Group {
 }
 
 /// The key suffix shared by all challenge lifetime settings.
-const VALIDITY: &str = "ChallengeValidityTime";
+const VALIDITY_SUFFIX: &str = "ChallengeValidityTime";
 
 impl SettingSpec {
     pub(crate) const fn name(&self, language: Language) -> &'static str {
@@ -63,7 +63,9 @@ impl SettingSpec {
     /// Returns true if `key` names this setting. In challenge lifetime keys, the token type is case-insensitive.
     pub(crate) fn matches_key(&self, key: &str) -> bool {
         key == self.key
-            || (self.key.ends_with(VALIDITY) && key.ends_with(VALIDITY) && key.eq_ignore_ascii_case(self.key))
+            || (self.key.ends_with(VALIDITY_SUFFIX)
+                && key.ends_with(VALIDITY_SUFFIX)
+                && key.eq_ignore_ascii_case(self.key))
     }
 
     pub(crate) fn display_value(&self, language: Language, value: &str) -> String {
@@ -91,19 +93,19 @@ impl SettingSpec {
     }
 
     /// Returns the error message for an invalid value, or `None` if any value is accepted.
-    pub(crate) fn expected(&self, language: Language) -> Option<String> {
+    pub(crate) fn validation_message(&self, language: Language) -> Option<String> {
         Some(match self.kind {
-            SettingType::Number(least, i64::MAX) => {
+            SettingType::Number(min, i64::MAX) => {
                 say!(
                     language,
-                    "Enter a whole number of at least {least}.",
-                    "Geben Sie eine ganze Zahl ab {least} ein."
+                    "Enter a whole number of at least {min}.",
+                    "Geben Sie eine ganze Zahl ab {min} ein."
                 )
             }
-            SettingType::Number(least, most) => say!(
+            SettingType::Number(min, max) => say!(
                 language,
-                "Enter a whole number from {least} to {most}.",
-                "Geben Sie eine ganze Zahl von {least} bis {most} ein."
+                "Enter a whole number from {min} to {max}.",
+                "Geben Sie eine ganze Zahl von {min} bis {max} ein."
             ),
             SettingType::Duration => language
                 .say("Enter a duration such as 15m or 1d 3h.", "Geben Sie eine Dauer wie 15m oder 1d 3h ein.")
@@ -172,7 +174,7 @@ mod tests {
     use super::*;
 
     /// The keys in LinOTP's "System Config" and "Token Config" dialogs.
-    const DIALOGS: [&str; 49] = [
+    const LINOTP_DIALOG_KEYS: [&str; 49] = [
         "splitAtSign",
         "allowSamlAttributes",
         "FailCounterIncOnFalsePin",
@@ -226,7 +228,7 @@ mod tests {
 
     #[test]
     fn covers_all_linotp_dialog_settings() {
-        for key in DIALOGS {
+        for key in LINOTP_DIALOG_KEYS {
             assert!(find(key).is_some(), "{key}");
         }
     }

@@ -57,32 +57,34 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
     let fields: Vec<(String, String)> = call
         .params
         .iter()
-        .filter_map(|(name, seen)| Some((name.strip_prefix("was:")?.to_owned(), normalize_newlines(seen))))
+        .filter_map(|(name, original)| {
+            Some((name.strip_prefix("was:")?.to_owned(), normalize_newlines(original)))
+        })
         .collect();
-    for (key, seen) in fields {
+    for (key, original) in fields {
         if call.params.has(&format!("drop:{key}")) {
-            changes.push(SettingChange { key, expected: seen, value: None });
+            changes.push(SettingChange { key, expected: original, value: None });
             continue;
         }
         let spec = catalogue::find(&key);
-        let sent = call.params.text(&format!("set:{key}")).map(normalize_newlines);
+        let input = call.params.text(&format!("set:{key}")).map(normalize_newlines);
         let is_switch = spec.is_some_and(|spec| spec.kind == SettingType::Switch);
         // Browsers do not submit unchecked boxes.
-        let Some(sent) = sent.or_else(|| is_switch.then(|| "False".to_owned())) else { continue };
+        let Some(input) = input.or_else(|| is_switch.then(|| "False".to_owned())) else { continue };
         let value = match spec {
-            Some(spec) => new_value(spec, &seen, &sent),
-            None => (sent != seen).then(|| Some(sent.clone())),
+            Some(spec) => new_value(spec, &original, &input),
+            None => (input != original).then(|| Some(input.clone())),
         };
         if let Some(spec) =
-            spec.filter(|spec| !sent.is_empty() && value.is_some() && !value::is_valid(spec, &sent))
+            spec.filter(|spec| !input.is_empty() && value.is_some() && !value::is_valid(spec, &input))
         {
-            let expected = spec.expected(call.page_request.language).unwrap_or_default();
+            let expected = spec.validation_message(call.page_request.language).unwrap_or_default();
             submission.problems.insert(key.clone(), expected);
         }
         if spec.is_none_or(|spec| spec.kind != SettingType::Secret) {
-            submission.values.insert(key.clone(), sent);
+            submission.values.insert(key.clone(), input);
         }
-        changes.extend(value.map(|value| SettingChange { key, expected: seen, value }));
+        changes.extend(value.map(|value| SettingChange { key, expected: original, value }));
     }
     add_new(call, &mut submission, &mut changes);
     if !submission.problems.is_empty() || submission.new_problem.is_some() {
@@ -93,12 +95,12 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
 
 /// Returns the new value if the field changed. An empty field restores the default, except that an empty secret field
 /// keeps the stored secret.
-fn new_value(spec: &SettingSpec, seen: &str, sent: &str) -> Option<Option<String>> {
-    let before = if seen.is_empty() { spec.fallback } else { seen };
-    if sent == value::field_value(spec, before) || (spec.kind == SettingType::Secret && sent.is_empty()) {
+fn new_value(spec: &SettingSpec, original: &str, input: &str) -> Option<Option<String>> {
+    let before = if original.is_empty() { spec.fallback } else { original };
+    if input == value::field_value(spec, before) || (spec.kind == SettingType::Secret && input.is_empty()) {
         return None;
     }
-    Some(if sent.is_empty() { initial_setting(spec.key).map(str::to_owned) } else { Some(sent.to_owned()) })
+    Some(if input.is_empty() { initial_setting(spec.key).map(str::to_owned) } else { Some(input.to_owned()) })
 }
 
 fn add_new(call: &Call, submission: &mut Submission, changes: &mut Vec<SettingChange>) {
@@ -130,10 +132,10 @@ async fn apply_changes(
     if changes.is_empty() {
         return Ok(Ok(see_other(PAGE)));
     }
-    let steps = changes.iter().map(|change| step(call, change)).collect();
+    let steps = changes.iter().map(|change| record_change(call, change)).collect();
     match call.run_as("system/setConfig", ChangeSettings { changes }).await {
         Ok(()) => {
-            let saved = UndoRecord { at: call.shared.node.store().now().seconds(), steps };
+            let saved = UndoRecord { at: call.shared.node.store().now().seconds(), changes: steps };
             let signed = saved.signed(call.session.as_ref().map_or("", |session| &session.claims.csrf));
             Ok(Ok(see_other(&format!("{PAGE}?saved={}", url_encode(&signed)))))
         }
@@ -152,7 +154,7 @@ async fn apply_changes(
 }
 
 /// Records a change for the confirmation and for undo. Secret values are omitted.
-fn step(call: &Call, change: &SettingChange) -> SavedChange {
+fn record_change(call: &Call, change: &SettingChange) -> SavedChange {
     let SettingChange { key, expected: seen, value } = change;
     let configuration = call.shared.node.configuration();
     let is_sealed = configuration.settings.entry(key).is_some() && configuration.settings.text(key).is_none();
@@ -163,7 +165,7 @@ fn step(call: &Call, change: &SettingChange) -> SavedChange {
 
 async fn undo(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
     let Some(saved) = last_saved(call) else { return Ok(Ok(see_other(PAGE))) };
-    let back = |step: SavedChange| {
+    let revert = |step: SavedChange| {
         let (before, after) = step.values?;
         Some(SettingChange {
             key: step.key,
@@ -171,7 +173,7 @@ async fn undo(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
             value: Some(before).filter(|before| !before.is_empty()),
         })
     };
-    apply_changes(call, saved.steps.into_iter().filter_map(back).collect(), Submission::default()).await
+    apply_changes(call, saved.changes.into_iter().filter_map(revert).collect(), Submission::default()).await
 }
 
 /// Reads the last saved changes from the URL, if their signature is valid.
@@ -187,13 +189,13 @@ fn normalize_newlines(text: &str) -> String {
 async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let language = ctx.language;
-    let listed = call.run_as("system/getConfig", ListSettings).await?;
+    let stored = call.run_as("system/getConfig", ListSettings).await?;
     let groups: Vec<(&'static Group, Vec<Row>)> = table::GROUPS
         .iter()
-        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &listed, &submission)).collect()))
+        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored, &submission)).collect()))
         .collect();
     let is_listed = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
-    let others: Vec<CustomSetting> = listed
+    let others: Vec<CustomSetting> = stored
         .iter()
         .filter(|entry| !is_listed(&entry.key))
         .map(|entry| custom_setting(entry, &submission))
@@ -203,9 +205,9 @@ async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failu
     let page = SettingsPage {
         query,
         groups: &groups,
-        others: &others,
+        custom: &others,
         new: (&submission.new.0, &submission.new.1, submission.new_problem.as_deref()),
-        clock: &format!("{:02}:{:02}", now.hour, now.minute),
+        local_time: &format!("{:02}:{:02}", now.hour, now.minute),
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
     };
@@ -222,14 +224,14 @@ async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failu
 fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submission) -> Row {
     // If a key is stored in several spellings, the server prefers lower case, then upper case.
     let rank = |entry: &&StoredSetting| {
-        let begin = entry.key.split("Challenge").next().unwrap_or_default();
-        (begin == begin.to_lowercase(), begin == begin.to_uppercase())
+        let prefix = entry.key.split("Challenge").next().unwrap_or_default();
+        (prefix == prefix.to_lowercase(), prefix == prefix.to_uppercase())
     };
     let stored = listed.iter().filter(|entry| spec.matches_key(&entry.key)).max_by_key(rank);
     let key = stored.map_or(spec.key, |entry| &entry.key).to_owned();
-    let seen = stored.and_then(|entry| entry.value.clone()).unwrap_or_default();
+    let original = stored.and_then(|entry| entry.value.clone()).unwrap_or_default();
     let has_secret = stored.is_some_and(|entry| entry.value.is_none());
-    let before = value::field_value(spec, if seen.is_empty() { spec.fallback } else { &seen });
+    let before = value::field_value(spec, if original.is_empty() { spec.fallback } else { &original });
     let default = value::field_value(spec, initial_setting(spec.key).unwrap_or(spec.fallback));
     Row {
         spec,
@@ -237,20 +239,25 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submis
         value: submission.values.get(&key).cloned().unwrap_or(before),
         problem: submission.problems.get(&key).cloned(),
         key,
-        original: seen,
+        original,
         default,
         has_secret,
     }
 }
 
 fn custom_setting(entry: &StoredSetting, submission: &Submission) -> CustomSetting {
-    let seen = entry.value.clone().unwrap_or_default();
+    let original = entry.value.clone().unwrap_or_default();
     CustomSetting {
         key: entry.key.clone(),
-        value: submission.values.get(&entry.key).filter(|_| entry.value.is_some()).unwrap_or(&seen).clone(),
+        value: submission
+            .values
+            .get(&entry.key)
+            .filter(|_| entry.value.is_some())
+            .unwrap_or(&original)
+            .clone(),
         is_secret: entry.value.is_none(),
         problem: submission.problems.get(&entry.key).cloned(),
-        original: seen,
+        original,
     }
 }
 

@@ -11,14 +11,14 @@ use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 
-use super::view::{saved, undo};
+use super::view::{saved_message, undo};
 use super::{catalogue, value};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
 
 const UNDO_SECONDS: u64 = 60;
 /// If the encoded changes are longer than this, the URL carries only their keys.
-const LENGTH_MAX: usize = 1500;
+const MAX_ENCODED_LEN: usize = 1500;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SavedChange {
@@ -31,7 +31,7 @@ pub(crate) struct SavedChange {
 pub(crate) struct UndoRecord {
     /// Unix time in seconds.
     pub(crate) at: u64,
-    pub(crate) steps: Vec<SavedChange>,
+    pub(crate) changes: Vec<SavedChange>,
 }
 
 fn signature(secret: &str, text: &str) -> String {
@@ -47,17 +47,17 @@ impl UndoRecord {
                 }
                 Some(_) | None => format!(",{}", url_encode(&step.key)),
             };
-            self.steps.iter().map(step).collect::<String>()
+            self.changes.iter().map(step).collect::<String>()
         };
-        let full_text = Some(steps(true)).filter(|text| text.len() <= LENGTH_MAX);
+        let full_text = Some(steps(true)).filter(|text| text.len() <= MAX_ENCODED_LEN);
         let text = format!("{}{}", self.at, full_text.unwrap_or_else(|| steps(false)));
         format!("{}!{text}", signature(secret, &text))
     }
 
     /// Parses a signed string. Returns `None` unless this session signed it.
     pub(crate) fn read(secret: &str, signed: &str) -> Option<Self> {
-        let (mark, text) = signed.split_once('!')?;
-        if !constant_time_eq(mark.as_bytes(), signature(secret, text).as_bytes()) {
+        let (mac, text) = signed.split_once('!')?;
+        if !constant_time_eq(mac.as_bytes(), signature(secret, text).as_bytes()) {
             return None;
         }
         let mut parts = text.split(',');
@@ -67,31 +67,31 @@ impl UndoRecord {
             let mut texts = part.split(':').map(decoded);
             Some(SavedChange { key: texts.next()?, values: texts.next().zip(texts.next()) })
         };
-        Some(Self { at, steps: parts.filter_map(step).collect() })
+        Some(Self { at, changes: parts.filter_map(step).collect() })
     }
 
     pub(crate) fn sentence(&self, language: Language) -> String {
         let change = |step: &'_ SavedChange| {
-            let Some(known) = catalogue::find(&step.key) else {
+            let Some(spec) = catalogue::find(&step.key) else {
                 return (step.key.clone(), step.values.clone());
             };
             let description = |text: &str| {
-                let text = if text.is_empty() { known.fallback } else { text };
-                known.display_value(language, &value::field_value(known, text))
+                let text = if text.is_empty() { spec.fallback } else { text };
+                spec.display_value(language, &value::field_value(spec, text))
             };
             let values =
                 step.values.as_ref().map(|(before, after)| (description(before), description(after)));
-            (known.name(language).to_owned(), values)
+            (spec.name(language).to_owned(), values)
         };
-        let changes: Vec<_> = self.steps.iter().map(change).collect();
+        let changes: Vec<_> = self.changes.iter().map(change).collect();
         let changes: Vec<_> = changes.iter().map(|(name, values)| (name.as_str(), values.clone())).collect();
-        saved(language, &changes)
+        saved_message(language, &changes)
     }
 
     /// Renders the undo button while the change can still be undone.
     pub(crate) fn undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
-        let is_known = self.steps.iter().all(|step| step.values.is_some());
-        if !is_known || ctx.now.seconds().saturating_sub(self.at) > UNDO_SECONDS {
+        let has_all_values = self.changes.iter().all(|step| step.values.is_some());
+        if !has_all_values || ctx.now.seconds().saturating_sub(self.at) > UNDO_SECONDS {
             return None;
         }
         Some(undo(ctx.language, &ctx.csrf, call.params.text("saved").unwrap_or_default()))
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn rejects_other_sessions_and_tampering() {
         let steps = vec![step("a:b,c!", Some(("", "x,y:ü%"))), step("yubico.secret", None)];
-        let saved = UndoRecord { at: 7, steps };
+        let saved = UndoRecord { at: 7, changes: steps };
         let signed = saved.signed("secret");
         assert_eq!(UndoRecord::read("secret", &signed), Some(saved));
         assert_eq!(UndoRecord::read("other", &signed), None);
@@ -121,15 +121,15 @@ mod tests {
     #[test]
     fn omits_long_values_from_url() {
         let saved =
-            UndoRecord { at: 7, steps: vec![step("license.public_key", Some(("", &"k".repeat(2000))))] };
+            UndoRecord { at: 7, changes: vec![step("license.public_key", Some(("", &"k".repeat(2000))))] };
         let read = UndoRecord::read("s", &saved.signed("s")).unwrap();
-        assert_eq!(read.steps, [step("license.public_key", None)]);
+        assert_eq!(read.changes, [step("license.public_key", None)]);
     }
 
     #[test]
     fn confirmation_uses_display_values() {
         let description =
-            |steps: &[SavedChange]| UndoRecord { at: 0, steps: steps.to_vec() }.sentence(Language::English);
+            |steps: &[SavedChange]| UndoRecord { at: 0, changes: steps.to_vec() }.sentence(Language::English);
         assert_eq!(
             description(&[step("PrependPin", Some(("True", "False")))]),
             "PIN before code: changed from on to off"

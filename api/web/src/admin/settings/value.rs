@@ -5,7 +5,7 @@ use tessera_core::settings::{check, parse_duration};
 use super::catalogue::{SettingSpec, SettingType};
 
 /// Switches that are enabled only by the literal value `true`.
-const LITERAL: [&str; 5] = [
+const STRICT_SWITCHES: [&str; 5] = [
     "splitAtSign",
     "PassOnUserNotFound",
     "PassOnUserNoToken",
@@ -21,13 +21,13 @@ pub(crate) fn field_value(spec: &SettingSpec, stored: &str) -> String {
         SettingType::Switch => {
             let word = text.to_ascii_lowercase();
             let is_on = word == "true"
-                || (!LITERAL.contains(&spec.key) && matches!(word.as_str(), "1" | "yes" | "on"));
+                || (!STRICT_SWITCHES.contains(&spec.key) && matches!(word.as_str(), "1" | "yes" | "on"));
             if is_on { "True" } else { "False" }.to_owned()
         }
-        SettingType::Duration => parse_duration(text).map_or_else(|| text.to_owned(), duration),
+        SettingType::Duration => parse_duration(text).map_or_else(|| text.to_owned(), format_duration),
         SettingType::Choice(options) => {
-            let same = options.iter().find(|(value, _)| value.eq_ignore_ascii_case(text));
-            same.map_or(text, |(value, _)| value).to_owned()
+            let matching = options.iter().find(|(value, _)| value.eq_ignore_ascii_case(text));
+            matching.map_or(text, |(value, _)| value).to_owned()
         }
         SettingType::Number(..)
         | SettingType::Text
@@ -39,7 +39,7 @@ pub(crate) fn field_value(spec: &SettingSpec, stored: &str) -> String {
 }
 
 /// Formats a duration such as `1d 3h`.
-fn duration(seconds: u64) -> String {
+fn format_duration(seconds: u64) -> String {
     let mut rest = seconds;
     let mut parts = Vec::new();
     for (unit, name) in UNITS {
@@ -53,8 +53,8 @@ fn duration(seconds: u64) -> String {
 
 pub(crate) fn is_valid(spec: &SettingSpec, input: &str) -> bool {
     let is_valid = match spec.kind {
-        SettingType::Number(least, most) => {
-            input.parse::<i64>().is_ok_and(|number| (least..=most).contains(&number))
+        SettingType::Number(min, max) => {
+            input.parse::<i64>().is_ok_and(|number| (min..=max).contains(&number))
         }
         SettingType::Duration => parse_duration(input).is_some(),
         SettingType::Switch
@@ -124,36 +124,36 @@ mod tests {
 
     #[test]
     fn fallbacks_match_server_defaults() {
-        let none = Settings::default();
+        let defaults = Settings::default();
         let on = |is_on: bool| if is_on { "True" } else { "False" }.to_owned();
-        for (key, taken) in [
-            ("DefaultOtpLen", none.default_digits().to_string()),
-            ("DefaultMaxFailCount", none.default_fail_count_max().to_string()),
-            ("DefaultCountWindow", none.default_count_window().to_string()),
-            ("DefaultSyncWindow", none.default_sync_window().to_string()),
-            ("DefaultChallengeValidityTime", none.challenge_validity_seconds("Hmac").to_string()),
-            ("AutoResyncTimeout", none.auto_resync_timeout_seconds().to_string()),
-            ("TransactionIdLength", none.transaction_id_length().to_string()),
-            ("totp.timeStep", none.totp_time_step_seconds().to_string()),
-            ("totp.timeWindow", none.totp_time_window_seconds().to_string()),
-            ("pagesize", none.page_size().to_string()),
-            ("totp.hashlib", none.totp_hash().to_owned()),
-            ("hotp.hashlib", none.hotp_hash().to_owned()),
-            ("site_name", none.site_name().to_owned()),
-            ("RADIUS_NAS_IDENTIFIER", none.radius_nas_identifier().to_owned()),
-            ("PrependPin", on(none.prepends_pin())),
-            ("splitAtSign", on(none.split_at_sign())),
-            ("AutoResync", on(none.resyncs_automatically())),
-            ("DefaultResetFailCount", on(none.resets_fail_count())),
-            ("PassOnUserNotFound", on(none.passes_unknown_users())),
-            ("PassOnUserNoToken", on(none.passes_users_without_token())),
-            ("client.X_FORWARDED_FOR", on(none.trusts_x_forwarded_for())),
-            ("client.FORWARDED", on(none.trusts_forwarded())),
-            ("remote.verify_ssl_certificate", on(none.verifies_remote_servers())),
-            ("linotpGetotp.active", on(none.allows_otp_retrieval())),
+        for (key, expected) in [
+            ("DefaultOtpLen", defaults.default_digits().to_string()),
+            ("DefaultMaxFailCount", defaults.default_fail_count_max().to_string()),
+            ("DefaultCountWindow", defaults.default_count_window().to_string()),
+            ("DefaultSyncWindow", defaults.default_sync_window().to_string()),
+            ("DefaultChallengeValidityTime", defaults.challenge_validity_seconds("Hmac").to_string()),
+            ("AutoResyncTimeout", defaults.auto_resync_timeout_seconds().to_string()),
+            ("TransactionIdLength", defaults.transaction_id_length().to_string()),
+            ("totp.timeStep", defaults.totp_time_step_seconds().to_string()),
+            ("totp.timeWindow", defaults.totp_time_window_seconds().to_string()),
+            ("pagesize", defaults.page_size().to_string()),
+            ("totp.hashlib", defaults.totp_hash().to_owned()),
+            ("hotp.hashlib", defaults.hotp_hash().to_owned()),
+            ("site_name", defaults.site_name().to_owned()),
+            ("RADIUS_NAS_IDENTIFIER", defaults.radius_nas_identifier().to_owned()),
+            ("PrependPin", on(defaults.prepends_pin())),
+            ("splitAtSign", on(defaults.split_at_sign())),
+            ("AutoResync", on(defaults.resyncs_automatically())),
+            ("DefaultResetFailCount", on(defaults.resets_fail_count())),
+            ("PassOnUserNotFound", on(defaults.passes_unknown_users())),
+            ("PassOnUserNoToken", on(defaults.passes_users_without_token())),
+            ("client.X_FORWARDED_FOR", on(defaults.trusts_x_forwarded_for())),
+            ("client.FORWARDED", on(defaults.trusts_forwarded())),
+            ("remote.verify_ssl_certificate", on(defaults.verifies_remote_servers())),
+            ("linotpGetotp.active", on(defaults.allows_otp_retrieval())),
         ] {
             let spec = find(key).unwrap();
-            assert_eq!(field_value(spec, spec.fallback), taken, "{key}");
+            assert_eq!(field_value(spec, spec.fallback), expected, "{key}");
         }
     }
 }

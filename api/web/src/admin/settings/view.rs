@@ -96,11 +96,11 @@ pub(crate) struct CustomSetting {
 pub(crate) struct SettingsPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) groups: &'a [(&'static Group, Vec<Row>)],
-    pub(crate) others: &'a [CustomSetting],
+    pub(crate) custom: &'a [CustomSetting],
     /// Key, value and validation error of the setting being added.
     pub(crate) new: (&'a str, &'a str, Option<&'a str>),
     /// The current time in the configured zone, as `HH:MM`.
-    pub(crate) clock: &'a str,
+    pub(crate) local_time: &'a str,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
 }
@@ -113,12 +113,12 @@ fn field_name(key: &str) -> String {
 impl SettingsPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let hint = language.say("Search settings", "Einstellungen durchsuchen");
-        let is_plain = self.problems().is_empty() && self.may_write;
+        let has_focus = self.problems().is_empty() && self.may_write;
         html! {
             div.work.person.settings {
                 div.head { h1 { (Tab::Settings.name(language)) } }
                 (Tab::Settings.links(language))
-                (search(language, Tab::Settings.url(), (self.query, is_plain), hint))
+                (search(language, Tab::Settings.url(), (self.query, has_focus), hint))
                 div #found { (self.search_results(language)) }
                 (self.error_summary(language))
                 div.with-contents {
@@ -135,7 +135,11 @@ impl SettingsPage<'_> {
 
     fn problems(&self) -> Vec<&str> {
         let spec = self.rows().filter(|row| row.problem.is_some()).map(|row| row.key.as_str());
-        let others = self.others.iter().filter(|free| free.problem.is_some()).map(|free| free.key.as_str());
+        let others = self
+            .custom
+            .iter()
+            .filter(|setting| setting.problem.is_some())
+            .map(|setting| setting.key.as_str());
         spec.chain(others).collect()
     }
 
@@ -166,8 +170,11 @@ impl SettingsPage<'_> {
         let terms: Vec<String> = self.query.to_lowercase().split_whitespace().map(str::to_owned).collect();
         let matches_terms = |text: &str| !terms.is_empty() && terms.iter().all(|word| text.contains(word));
         let spec = self.rows().filter(|row| matches_terms(&searchable_text(row))).map(|row| row.key.as_str());
-        let others =
-            self.others.iter().map(|free| free.key.as_str()).filter(|key| matches_terms(&key.to_lowercase()));
+        let others = self
+            .custom
+            .iter()
+            .map(|setting| setting.key.as_str())
+            .filter(|key| matches_terms(&key.to_lowercase()));
         spec.chain(others).collect()
     }
 
@@ -211,7 +218,7 @@ impl SettingsPage<'_> {
                         h2 { (group.name(language)) }
                         @if !group.description(language).is_empty() { p.soft { (group.description(language)) } }
                         @if group.id == "time" {
-                            p.soft { (say!(language, "The current time in this zone is {0}.", "Aktuelle Uhrzeit in dieser Zone: {0}.", self.clock)) }
+                            p.soft { (say!(language, "The current time in this zone is {0}.", "Aktuelle Uhrzeit in dieser Zone: {0}.", self.local_time)) }
                         }
                         @for row in rows { (row.render(language)) }
                     }
@@ -239,7 +246,7 @@ impl SettingsPage<'_> {
                     (language.say("Rarely used settings and custom keys, such as those set by your scripts.",
                         "Selten genutzte und eigene Einstellungen, etwa aus Ihren Skripten."))
                 }
-                @for free in self.others { (free.render(language)) }
+                @for setting in self.custom { (setting.render(language)) }
                 @if self.may_write {
                     div.setting #new {
                         div {
@@ -271,13 +278,13 @@ fn remove_checkbox(language: Language, key: &str) -> Markup {
 
 impl Row {
     fn render(&self, language: Language) -> Markup {
-        let (known, name) = (self.spec, field_name(&self.key));
-        let help = known.help(language);
-        let default = known.display_value(language, &self.default);
+        let (spec, name) = (self.spec, field_name(&self.key));
+        let help = spec.help(language);
+        let default = spec.display_value(language, &self.default);
         html! {
             div.setting.changed[self.is_changed] id=(self.key) {
                 div {
-                    label for=(name) { (known.name(language)) } " " span.code.soft { (self.key) }
+                    label for=(name) { (spec.name(language)) } " " span.code.soft { (self.key) }
                     @if !help.is_empty() { p.soft id={ (name) "-help" } { (help) } }
                     @if let Some(problem) = &self.problem { p.problem id={ (name) "-problem" } { (problem) } }
                 }
@@ -285,7 +292,7 @@ impl Row {
                     (self.input(language, &name))
                     @if self.has_secret {
                         (remove_checkbox(language, &self.key))
-                    } @else if known.kind != SettingType::Secret {
+                    } @else if spec.kind != SettingType::Secret {
                         span.soft.small {
                             @if self.is_changed { b { (language.say("Changed.", "Geändert.")) } " " }
                             (language.say("Default: ", "Standard: ")) (default)
@@ -376,7 +383,7 @@ impl CustomSetting {
 }
 
 /// Returns the confirmation message for saved changes. Secret values are omitted.
-pub(crate) fn saved(language: Language, changes: &[(&str, Option<(String, String)>)]) -> String {
+pub(crate) fn saved_message(language: Language, changes: &[(&str, Option<(String, String)>)]) -> String {
     match changes {
         [(name, Some((before, after)))] => {
             say!(

@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::subscription::read_license;
+use tessera_api_ops::license_upload::read_license;
 use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::system::subscription::{SetSupport, ShowSubscription};
 
@@ -18,7 +18,7 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
         AdminContext::open(&call, Section::Settings).await?.require("system/write")?;
     }
-    let done = match call.params.text("action") {
+    let result = match call.params.text("action") {
         Some("install") => install(&call).await.map(|()| "save"),
         Some("remove") => call
             .run_as("system/delConfig", DelConfig { key: Some("license".to_owned()) })
@@ -26,10 +26,10 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
             .map(|_| "remove"),
         Some(_) | None => return render_page(&call, None).await,
     };
-    match done {
-        Ok(what) => {
+    match result {
+        Ok(action) => {
             let target = Tab::Subscription.name(call.page_request.language);
-            Ok(Flash { action: what, subject: target, count: 1 }.redirect_to(Tab::Subscription.url()))
+            Ok(Flash { action, subject: target, count: 1 }.redirect_to(Tab::Subscription.url()))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(&call, Some(message(&refusal))).await

@@ -139,20 +139,16 @@ impl Subscription<'_> {
 }
 
 fn usage_text(language: Language, (volume, used): (Volume, u64)) -> String {
-    let (Volume::Tokens(covered) | Volume::Users(covered)) = volume;
-    let (used_text, covered) = (language.number(used), language.number(covered));
+    let (Volume::Tokens(limit) | Volume::Users(limit)) = volume;
+    let (used_text, limit) = (language.number(used), language.number(limit));
     match volume {
         Volume::Tokens(_) => {
-            say!(
-                language,
-                "{used_text} of {covered} active tokens",
-                "{used_text} von {covered} aktiven Token"
-            )
+            say!(language, "{used_text} of {limit} active tokens", "{used_text} von {limit} aktiven Token")
         }
         Volume::Users(_) => say!(
             language,
-            "{used_text} of {covered} users with a token",
-            "{used_text} von {covered} Benutzern mit Token"
+            "{used_text} of {limit} users with a token",
+            "{used_text} von {limit} Benutzern mit Token"
         ),
     }
 }

@@ -9,7 +9,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, ReadError, Summary, preview};
-use tessera_core::decide::rejected::RejectedRequest;
+use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::import::detect::detect_format;
 use tessera_core::import::format::Format;
@@ -23,9 +23,9 @@ use super::view::{Import, ImportResult, Preview, Sample, UploadOptions};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
-const ADDRESS: &str = "/manage/tokens/import";
+const PAGE: &str = "/manage/tokens/import";
 /// Maximum number of skipped lines listed on the result page.
-const LINES_MAX: usize = 20;
+const MAX_LISTED_LINES: usize = 20;
 
 /// `ANY /manage/tokens/import`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -50,19 +50,19 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         );
         return Ok(upload.render_page(&call, &ctx, Some(busy), None));
     };
-    let opened = match upload.open(&mut call, &ctx).await {
-        Ok(opened) => opened,
+    let parsed = match upload.open(&mut call, &ctx).await {
+        Ok(parsed) => parsed,
         Err(problem) => return Ok(upload.render_page(&call, &ctx, Some(&problem), None)),
     };
     // If the file or the options differ from the preview, show a new preview first.
-    let ended = if action == "import" && call.params.text("seen") == Some(upload.fingerprint.as_str()) {
-        import(&call, opened, permit).await
+    let result = if action == "import" && call.params.text("seen") == Some(upload.fingerprint.as_str()) {
+        import(&call, parsed, permit).await
     } else {
-        preview_import(&call, opened, &upload.fingerprint)
+        preview_import(&call, parsed, &upload.fingerprint)
             .await
             .map(|preview| upload.render_page(&call, &ctx, None, Some(&preview)))
     };
-    match ended {
+    match result {
         Ok(reply) => Ok(reply),
         Err(ImportJobError::Run(problem)) => Err(problem.into()),
         Err(ImportJobError::Refused(refusal)) => {
@@ -175,7 +175,7 @@ fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
         .any_realm
         .contains(right)
         .then(|| (String::new(), ctx.language.say("None yet", "Noch keiner").to_owned()));
-    let allowed = ctx.realms().filter(|realm| ctx.rights.has_in(right, std::slice::from_ref(*realm)));
+    let allowed = ctx.realms().filter(|realm| ctx.rights.has_in_realms(right, std::slice::from_ref(*realm)));
     none.into_iter().chain(allowed.map(|realm| (realm.to_string(), realm.to_string()))).collect()
 }
 
@@ -201,8 +201,8 @@ fn number(count: usize) -> u64 {
     u64::try_from(count).unwrap_or(u64::MAX)
 }
 
-async fn preview_import(call: &Call, opened: ParsedFile, seen: &str) -> Result<Preview, ImportJobError> {
-    let ParsedFile { job, skipped, failed, has_owners } = opened;
+async fn preview_import(call: &Call, parsed: ParsedFile, seen: &str) -> Result<Preview, ImportJobError> {
+    let ParsedFile { job, skipped, failed, has_owners } = parsed;
     let mut summary = Summary { failed, ..Summary::default() };
     call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
     let Summary { imported, unchanged, replaced, failed, .. } = summary;
@@ -235,29 +235,30 @@ fn sample(token: &Value) -> Sample {
 /// Imports the tokens. Streams one progress line per batch if requested; otherwise redirects to the result page.
 async fn import(
     call: &Call,
-    opened: ParsedFile,
+    parsed: ParsedFile,
     permit: OwnedSemaphorePermit,
 ) -> Result<Reply, ImportJobError> {
     if call.params.text("report") == Some("lines") {
-        return Ok(token_import::stream_progress(call, opened, false, permit));
+        return Ok(token_import::stream_progress(call, parsed, false, permit));
     }
-    let ParsedFile { job, skipped, failed, .. } = opened;
+    let ParsedFile { job, skipped, failed, .. } = parsed;
     let (node, caller) = (call.shared.node.clone(), call.caller.clone());
     let import = token_import::Import { node, job, dry_run: false, caller, permit };
     let mut summary = Summary { failed, ..Summary::default() };
     // Run in a separate task so that the import continues if the client disconnects.
-    let running = tokio::spawn(async move {
+    let task = tokio::spawn(async move {
         import.run(&mut |reports| summary.add(reports)).await?;
         Ok::<_, ImportJobError>(summary)
     });
-    let summary = running.await.map_err(|_| RunError::Unavailable)??;
+    let summary = task.await.map_err(|_| RunError::Unavailable)??;
     let Summary { imported, unchanged, replaced, failed, .. } = summary;
-    let left = skipped_lines(&skipped, &failed);
-    let lines: Vec<String> = left.iter().take(LINES_MAX).map(|(line, _)| line.to_string()).collect();
+    let rejected = skipped_lines(&skipped, &failed);
+    let lines: Vec<String> =
+        rejected.iter().take(MAX_LISTED_LINES).map(|(line, _)| line.to_string()).collect();
     Ok(see_other(&format!(
-        "{ADDRESS}?created={}&replaced={replaced}&unchanged={unchanged}&left={}&lines={}",
+        "{PAGE}?created={}&replaced={replaced}&unchanged={unchanged}&left={}&lines={}",
         imported - unchanged - replaced,
-        left.len(),
+        rejected.len(),
         lines.join(",")
     )))
 }
@@ -271,7 +272,7 @@ fn read_result(params: &Params) -> Result<Option<ImportResult>, Refusal> {
         created,
         replaced: number("replaced")?,
         unchanged: number("unchanged")?,
-        lines: lines.filter_map(|line| line.parse().ok()).take(LINES_MAX).collect(),
+        lines: lines.filter_map(|line| line.parse().ok()).take(MAX_LISTED_LINES).collect(),
         skipped: number("left")?,
     }))
 }

@@ -84,7 +84,7 @@ impl Import<'_> {
                     (drop_zone(language))
                     (encryption_fields(language))
                     div #preview { (self.result(language)) }
-                    (details(language))
+                    (advanced_options(language))
                 }
                 p.soft.small {
                     (language.say("To program blank YubiKeys or eTokens, run these commands on your own computer: ",
@@ -116,12 +116,11 @@ impl Import<'_> {
     }
 
     fn summary(&self, language: Language, preview: &Preview) -> Markup {
-        let Preview { created: fresh, replaced, unchanged, line_errors: errors, fingerprint: seen, .. } =
-            preview;
-        let (to_import, skipped) = (fresh + replaced, count(errors.len()));
+        let Preview { created, replaced, unchanged, line_errors: errors, fingerprint, .. } = preview;
+        let (to_import, skipped) = (created + replaced, count(errors.len()));
         let number = |count: u64| language.number(count);
         let parts = [
-            (*fresh, say!(language, "{0} new", "{0} neu", number(*fresh))),
+            (*created, say!(language, "{0} new", "{0} neu", number(*created))),
             (
                 *replaced,
                 say!(
@@ -151,7 +150,7 @@ impl Import<'_> {
             _ => Tone::Warn,
         };
         let buttons = html! {
-            (hidden("seen", seen))
+            (hidden("seen", fingerprint))
             button.button.main name="action" value="import" { (verb) }
         };
         Note { tone, title: &title, text: &parts.join(" · "), buttons: (to_import > 0).then_some(buttons) }
@@ -241,7 +240,7 @@ fn progress(language: Language) -> Markup {
     }
 }
 
-fn details(language: Language) -> Markup {
+fn advanced_options(language: Language) -> Markup {
     let encodings = [
         ("", "Unicode"),
         ("windows-1252", language.say("Windows (ANSI)", "Windows (ANSI)")),

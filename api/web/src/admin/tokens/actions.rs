@@ -6,11 +6,11 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{self, Params};
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::resync::Resync;
-use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::set_validity::SetValidity;
 use tessera_core::decide::tokens::test_otp::{OtpTestResult, TestOtp};
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
@@ -138,7 +138,7 @@ fn changes(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Ref
         ),
     ];
     let differs = |(name, before): &(&'static str, String)| {
-        params.text(name).filter(|sent| sent.trim() != before).map(|sent| (*name, sent.trim().to_owned()))
+        params.text(name).filter(|input| input.trim() != before).map(|input| (*name, input.trim().to_owned()))
     };
     let parsed = details.iter().filter_map(differs).map(|(name, text)| TokenProperty::parse(name, &text));
     Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
@@ -149,20 +149,20 @@ fn limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>
     let mut limits = BTreeMap::new();
     let unlimited = || "unlimited".to_owned();
     for (name, before) in
-        [("countauthmax", &stored.logins_max), ("countauthsuccessmax", &stored.successes_max)]
+        [("countauthmax", &stored.max_logins), ("countauthsuccessmax", &stored.max_successes)]
     {
-        if let Some(sent) = params.text(name).map(str::trim).filter(|sent| sent != before) {
-            limits.insert(name.to_owned(), if sent.is_empty() { unlimited() } else { sent.to_owned() });
+        if let Some(input) = params.text(name).map(str::trim).filter(|input| input != before) {
+            limits.insert(name.to_owned(), if input.is_empty() { unlimited() } else { input.to_owned() });
         }
     }
     for (field, name, before) in [
         ("starts", "validityperiodstart", &stored.valid_from),
         ("ends", "validityperiodend", &stored.valid_until),
     ] {
-        if let Some(sent) = params.text(field).map(str::trim).filter(|sent| sent != before) {
-            let limit = match sent {
+        if let Some(input) = params.text(field).map(str::trim).filter(|input| input != before) {
+            let limit = match input {
                 "" => unlimited(),
-                _ => utc_seconds(sent)
+                _ => utc_seconds(input)
                     .ok_or_else(|| params::invalid(field, "expected a date and time"))?
                     .to_string(),
             };

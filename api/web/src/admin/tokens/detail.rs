@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::view::{Owner, TokenPermissions};
-use crate::components::event::{self, Event};
+use crate::components::audit_event::{self, Event};
 use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
@@ -49,9 +49,9 @@ pub(crate) struct Settings {
     pub(crate) window: u32,
     pub(crate) sync_window: u32,
     /// Maximum number of logins; empty for no limit.
-    pub(crate) logins_max: String,
+    pub(crate) max_logins: String,
     /// Maximum number of successful logins; empty for no limit.
-    pub(crate) successes_max: String,
+    pub(crate) max_successes: String,
     /// `YYYY-MM-DDTHH:MM` in UTC; empty for no limit.
     pub(crate) valid_from: String,
     pub(crate) valid_until: String,
@@ -219,7 +219,7 @@ impl TokenDetail<'_> {
             section {
                 h3 { (language.say("Recent activity", "Letzte Ereignisse")) }
                 @if events.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
-                (event::list(language, events))
+                (audit_event::list(language, events))
                 @if !events.is_empty() {
                     p { a href={ "/manage/audit?q=" (url_encode(self.serial)) } { (language.say("All events", "Alle Ereignisse")) } }
                 }
@@ -228,7 +228,7 @@ impl TokenDetail<'_> {
     }
 
     fn properties(&self, language: Language) -> Markup {
-        let Settings { description, realms, digits, max_fail_count, step, target, valid_until: ends, .. } =
+        let Settings { description, realms, digits, max_fail_count, step, target, valid_until, .. } =
             self.settings;
         let codes = match step {
             Some(step) => say!(
@@ -248,7 +248,7 @@ impl TokenDetail<'_> {
                     (fact(language.say("Realms", "Realms"), realms))
                     (fact(language.say("Codes", "Codes"), &codes))
                     @if let Some((_, target)) = target { (fact(language.say("Sent to", "Gesendet an"), target)) }
-                    (fact(language.say("Valid until", "Gültig bis"), &ends.replace('T', " ")))
+                    (fact(language.say("Valid until", "Gültig bis"), &valid_until.replace('T', " ")))
                     (fact(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
                     dt { (language.say("Created", "Angelegt")) } dd { (self.created.long(language)) }
                 }
@@ -260,17 +260,17 @@ impl TokenDetail<'_> {
         let TokenPermissions {
             edit, set_pin, try_code, resync, lost, assign, disable, unassign, remove, ..
         } = self.permissions;
-        let owned = self.owner.is_some();
+        let has_owner = self.owner.is_some();
         html! {
             div.buttons {
                 @if edit { (self.dialog_link("", "edit", language.say("Edit…", "Bearbeiten…"))) }
                 @if set_pin { (self.dialog_link("", "pin", language.say("Set PIN…", "PIN setzen…"))) }
-                @if lost && owned { (self.dialog_link("", "lost", language.say("Report lost…", "Verlust melden…"))) }
+                @if lost && has_owner { (self.dialog_link("", "lost", language.say("Report lost…", "Verlust melden…"))) }
                 @if try_code && self.kind.shows_codes { (self.dialog_link("", "try", language.say("Test a code…", "Code testen…"))) }
                 @if resync { (self.dialog_link("", "resync", language.say("Resync…", "Synchronisieren…"))) }
                 @if disable && self.active { (self.action_button("", "disable", language.say("Disable", "Deaktivieren"))) }
                 @if assign && self.state != State::Unassigned { (self.dialog_link("", "assign", language.say("Reassign…", "Neu zuweisen…"))) }
-                @if unassign && owned { (self.action_button("", "unassign", language.say("Unassign", "Zuweisung aufheben"))) }
+                @if unassign && has_owner { (self.action_button("", "unassign", language.say("Unassign", "Zuweisung aufheben"))) }
                 @if remove { (self.dialog_link("stop", "remove", language.say("Delete…", "Löschen…"))) }
             }
         }
@@ -280,27 +280,28 @@ impl TokenDetail<'_> {
         let cancel = html! {
             a.button href=(if self.return_url.is_empty() { self.url() } else { self.return_url.to_owned() }) { (language.say("Cancel", "Abbrechen")) }
         };
-        let ask = |title: &str, text: &str, fields: &Markup, (class, action, verb): (&str, &str, &str)| {
-            self.form(
-                "question",
-                &html! {
-                    h3 { (title) }
-                    @if !text.is_empty() { p.soft { (text) } }
-                    (fields)
-                    div.buttons { button.button.(class) name="action" value=(action) { (verb) } (cancel) }
-                },
-            )
-        };
+        let dialog_form =
+            |title: &str, text: &str, fields: &Markup, (class, action, verb): (&str, &str, &str)| {
+                self.form(
+                    "question",
+                    &html! {
+                        h3 { (title) }
+                        @if !text.is_empty() { p.soft { (text) } }
+                        (fields)
+                        div.buttons { button.button.(class) name="action" value=(action) { (verb) } (cancel) }
+                    },
+                )
+            };
         match self.dialog {
             Dialog::Closed => html! {},
-            Dialog::Pin => ask(
+            Dialog::Pin => dialog_form(
                 language.say("New PIN", "Neue PIN"),
                 language.say("The PIN is entered before the code.", "Die PIN wird vor dem Code eingegeben."),
                 &field("pin", "PIN", "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }),
                 ("main", "pin", language.say("Save", "Speichern")),
             ),
-            Dialog::Edit => ask(language.say("Settings", "Einstellungen"), "", &self.fields(language), ("main", "edit", language.say("Save", "Speichern"))),
-            Dialog::Lost => ask(
+            Dialog::Edit => dialog_form(language.say("Settings", "Einstellungen"), "", &self.fields(language), ("main", "edit", language.say("Save", "Speichern"))),
+            Dialog::Lost => dialog_form(
                 language.say("Replace the lost token", "Das verlorene Token ersetzen"),
                 language.say(
                     "The lost token is disabled immediately. The user gets a temporary replacement for a few days.",
@@ -309,7 +310,7 @@ impl TokenDetail<'_> {
                 &replacement_options(language),
                 ("main", "lost", language.say("Replace", "Ersetzen")),
             ),
-            Dialog::TestCode => ask(
+            Dialog::TestCode => dialog_form(
                 language.say("Test a code", "Code testen"),
                 language.say(
                     "Enter the token’s current code. This does not log anyone in or count as a failed attempt.",
@@ -318,7 +319,7 @@ impl TokenDetail<'_> {
                 &field("code", "Code", "", None, &html! { input.input name="code" id="code" inputmode="numeric" autocomplete="off" autofocus; }),
                 ("main", "try", language.say("Test", "Testen")),
             ),
-            Dialog::Resync => ask(
+            Dialog::Resync => dialog_form(
                 language.say("Resync token", "Token synchronisieren"),
                 language.say("Enter two consecutive codes from the token.", "Geben Sie zwei Codes ein, die das Gerät nacheinander zeigt."),
                 &html! {
@@ -327,7 +328,7 @@ impl TokenDetail<'_> {
                 },
                 ("main", "resync", language.say("Resync", "Synchronisieren")),
             ),
-            Dialog::Assign => ask(
+            Dialog::Assign => dialog_form(
                 language.say("Assign token", "Token zuweisen"),
                 "",
                 &html! {
@@ -336,7 +337,7 @@ impl TokenDetail<'_> {
                 },
                 ("main", "assign", language.say("Assign", "Zuweisen")),
             ),
-            Dialog::Remove => ask(
+            Dialog::Remove => dialog_form(
                 &say!(language, "Delete {0}?", "{0} löschen?", self.serial),
                 match self.owner {
                     Some(_) => language.say("The owner will no longer be able to log in with it. This cannot be undone.", "Damit kann sich niemand mehr anmelden. Das lässt sich nicht rückgängig machen."),
@@ -381,8 +382,8 @@ impl TokenDetail<'_> {
                 (number("otplen", language.say("Code length", "Code-Länge"), "", &settings.digits.to_string()))
                 (number("counterwindow", language.say("Look-ahead window", "Zählerfenster"), "", &settings.window.to_string()))
                 (number("syncwindow", language.say("Resync window", "Sync-Fenster"), "", &settings.sync_window.to_string()))
-                (number("countauthmax", language.say("Maximum logins", "Limit für Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.logins_max))
-                (number("countauthsuccessmax", language.say("Maximum successful logins", "Limit für erfolgreiche Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.successes_max))
+                (number("countauthmax", language.say("Maximum logins", "Limit für Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.max_logins))
+                (number("countauthsuccessmax", language.say("Maximum successful logins", "Limit für erfolgreiche Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.max_successes))
                 @if let Some(step) = &settings.step { (number("timestep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", step)) }
             }
         }
@@ -390,7 +391,7 @@ impl TokenDetail<'_> {
 }
 
 /// Renders the temporary password for a lost token. It is shown only once.
-pub(crate) fn replacement(
+pub(crate) fn replacement_page(
     language: Language,
     serial: &str,
     password: &str,

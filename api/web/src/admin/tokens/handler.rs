@@ -5,10 +5,10 @@ use std::time::Duration;
 use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
-use tessera_api_http::page::local_redirect;
+use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::audit::search::Column;
-use tessera_core::decide::tokens::find::SerialByOtp;
+use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenPage, TokenRow};
 use tessera_core::decide::users::search::{FindUsers, UserSearchHit, UserSearchResult};
 use tessera_core::decision::Refusal;
@@ -16,11 +16,11 @@ use tessera_core::secret::SecretText;
 use tessera_core::settings::LastAccess;
 use tessera_core::user::{RealmName, Serial};
 
-use super::detail::{Dialog, TokenDetail, replacement};
+use super::detail::{Dialog, TokenDetail, replacement_page};
 use super::row::{self, full_name, user_url};
 use super::view::{Filter, TokenPermissions, TokensPage, UserMatch};
 use super::{actions, bulk};
-use crate::admin::audit::events;
+use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::pager::{Pager, page_number};
@@ -40,11 +40,11 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         return bulk::handler::handle(call, &action).await;
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    let found = Search::run(&call, &ctx, (page_number(&call.params), ROWS)).await?;
-    if let Some(address) = found.only_hit(&call) {
+    let search = Search::run(&call, &ctx, (page_number(&call.params), ROWS)).await?;
+    if let Some(address) = search.single_match_url(&call) {
         return Ok(see_other(&address));
     }
-    Ok(found.page(&call, &ctx, None, ""))
+    Ok(search.page(&call, &ctx, None, ""))
 }
 
 /// `ANY /manage/tokens/{serial}`.
@@ -64,8 +64,8 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
 }
 
 async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> Result<Reply, Failure> {
-    let own = token_url(serial);
-    let page = if back.is_empty() { own.as_str() } else { back };
+    let detail_url = token_url(serial);
+    let page = if back.is_empty() { detail_url.as_str() } else { back };
     match action {
         "pin" => actions::set_pin(call, serial).await?,
         "assign" => actions::assign(call, serial).await?,
@@ -82,7 +82,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
             let ctx = AdminContext::open(call, Section::Tokens).await?;
             let password = if replaced.token_type == "pw" { replaced.password.expose() } else { "" };
             let page =
-                replacement(ctx.language, replaced.serial.as_str(), password, &replaced.end_date, page);
+                replacement_page(ctx.language, replaced.serial.as_str(), password, &replaced.end_date, page);
             return Ok(ctx.page(ctx.language.say("Lost token", "Verlorenes Token"), &page, None));
         }
         "edit" => {
@@ -115,12 +115,12 @@ async fn render_page(
     let filters = [(Column::Serial, serial)];
     let (token, events, found) = tokio::try_join!(
         token(call, serial),
-        events::newest(call, &ctx, &filters, false),
+        recent_events::newest(call, &ctx, &filters, false),
         Box::pin(Search::run(call, &ctx, (page_number(&call.params), ROWS))),
     )?;
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
-    let (ask, problem) = match problem {
-        Some((ask, text)) => (ask, Some(text)),
+    let (dialog, problem) = match problem {
+        Some((dialog, text)) => (dialog, Some(text)),
         None => (call.params.text("ask").map(Dialog::parse).unwrap_or_default(), None),
     };
     let pane = TokenDetail {
@@ -134,7 +134,7 @@ async fn render_page(
         created: ctx.timestamp(call, token.created_at),
         events: events.as_deref(),
         settings: &row::settings(&token),
-        dialog: ask,
+        dialog,
         problem: problem.as_deref(),
         realms: &realms,
         permissions: token_permissions(&ctx, Some(&token.realms)),
@@ -149,7 +149,7 @@ async fn render_page(
 pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
     let has = |action: &str| {
         let right = format!("admin/{action}");
-        realms.map_or_else(|| ctx.may(&right), |realms| ctx.rights.has_in(&right, realms))
+        realms.map_or_else(|| ctx.may(&right), |realms| ctx.rights.has_in_realms(&right, realms))
     };
     TokenPermissions {
         enroll: ctx.may_enroll(),
@@ -189,17 +189,17 @@ impl Search {
         // Forms on a token's page may not include the search fields.
         let query = params.text("q").unwrap_or_default().trim().to_owned();
         let filter = Filter::parse(params.text("show"));
-        let by_code = by_code(call, ctx, &query).await?;
+        let by_code = find_by_code(call, ctx, &query).await?;
         let searches_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.may("admin/userlist");
-        let finding = async {
+        let user_search = async {
             match searches_users {
                 true => call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: None }).await,
                 false => Ok(UserSearchResult::default()),
             }
         };
         let found = match call.page_request.is_fragment && !params.is_set("wait") {
-            true => tokio::time::timeout(USER_SEARCH_TIMEOUT, finding).await.ok().transpose()?,
-            false => Some(finding.await?),
+            true => tokio::time::timeout(USER_SEARCH_TIMEOUT, user_search).await.ok().transpose()?,
+            false => Some(user_search.await?),
         };
         let (users_pending, users) = (found.is_none(), found.unwrap_or_default());
         let show = ShowTokens {
@@ -210,7 +210,7 @@ impl Search {
             sort_by: Some("State".to_owned()),
             page: Some(page.to_string()),
             page_size: Some(size.to_string()),
-            any_page: true,
+            allow_past_end: true,
             user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
             ..ShowTokens::default()
         };
@@ -219,7 +219,7 @@ impl Search {
     }
 
     /// Returns the URL of the only matching user or token. Live searches never redirect.
-    fn only_hit(&self, call: &Call) -> Option<String> {
+    fn single_match_url(&self, call: &Call) -> Option<String> {
         if self.query.is_empty() || call.page_request.is_fragment {
             return None;
         }
@@ -245,13 +245,13 @@ impl Search {
     fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Markup>, open: &str) -> Reply {
         let language = ctx.language;
         let rows: Vec<_> = self.page.rows.iter().map(|token| row::row(call, ctx, token)).collect();
-        let user_count: Vec<UserMatch> =
+        let matches: Vec<UserMatch> =
             self.users.users.iter().take(MAX_LISTED_USERS).map(user_match).collect();
         let content = TokensPage {
             query: &self.query,
             filter: self.filter,
             counts: counts(self.page.groups),
-            users: &user_count,
+            users: &matches,
             unreachable: &self.users.unavailable,
             users_pending: self.users_pending,
             rows: &rows,
@@ -273,7 +273,7 @@ pub(crate) fn needs_resolver(ctx: &AdminContext) -> bool {
 }
 
 /// Looks up a token by its current code, if the query looks like one.
-async fn by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<Serial>, Failure> {
+async fn find_by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<Serial>, Failure> {
     let is_code = (6..=10).contains(&query.len()) && query.bytes().all(|byte| byte.is_ascii_digit());
     if !is_code || !ctx.may("admin/getserial") {
         return Ok(None);

@@ -5,7 +5,7 @@ use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
-use tessera_core::validity::parse_validity;
+use tessera_core::validity_date::parse_validity;
 
 use super::detail::Settings;
 use super::view::{Owner, Row};
@@ -46,22 +46,22 @@ pub(crate) fn owner(token: &TokenRow) -> Option<Owner> {
     };
     let login = token.user.username.as_str();
     let realms: Vec<&str> = token.realms.iter().map(|realm| realm.as_str()).collect();
-    let home = realms.iter().find(|realm| **realm != ADMIN_REALM).or(realms.first());
+    let owner_realm = realms.iter().find(|realm| **realm != ADMIN_REALM).or(realms.first());
     Some(Owner {
         name: full_name(field("givenname"), field("surname"), login),
         realm: realms.join(", "),
-        address: home.map(|realm| user_url(realm, login)).unwrap_or_default(),
+        address: owner_realm.map(|realm| user_url(realm, login)).unwrap_or_default(),
     })
 }
 
-fn is_connected(token: &TokenRow) -> bool {
+fn is_paired(token: &TokenRow) -> bool {
     TokenType::find(token.token_type).is_none_or(|found| found.rules().is_connected(&token.info.0))
 }
 
 pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {
     match token.group {
         TokenGroup::Locked => State::Locked,
-        TokenGroup::Disabled if !is_connected(token) => State::Unpaired,
+        TokenGroup::Disabled if !is_paired(token) => State::Unpaired,
         TokenGroup::Disabled => State::Disabled,
         TokenGroup::Unassigned => State::Unassigned,
         TokenGroup::Unused => State::NeverUsed,
@@ -105,8 +105,8 @@ pub(crate) fn settings(token: &TokenRow) -> Settings {
         max_fail_count: token.fail_count_max,
         window: token.count_window,
         sync_window: token.sync_window,
-        logins_max: number(token, "count_auth_max").unwrap_or_default(),
-        successes_max: number(token, "count_auth_success_max").unwrap_or_default(),
+        max_logins: number(token, "count_auth_max").unwrap_or_default(),
+        max_successes: number(token, "count_auth_success_max").unwrap_or_default(),
         valid_from: datetime_value(token, "validity_period_start"),
         valid_until: datetime_value(token, "validity_period_end"),
         step: number(token, "timeStep"),

@@ -114,7 +114,7 @@ pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Mark
     }
 }
 
-pub(crate) fn first_step(language: Language) -> Markup {
+pub(crate) fn add_resolver_prompt(language: Language) -> Markup {
     html! {
         p.soft { (language.say("Add a resolver to connect your user directory, then enroll a token.",
             "Binden Sie Ihre Benutzer über einen Resolver an und rollen Sie dann ein Token aus.")) }
@@ -230,7 +230,7 @@ impl TokensPage<'_> {
             div.empty {
                 @if self.query.is_empty() && self.filter.group.is_none() {
                     h2 { (language.say("No tokens yet", "Noch keine Token")) }
-                    @if self.needs_resolver { (first_step(language)) }
+                    @if self.needs_resolver { (add_resolver_prompt(language)) }
                     @else {
                         p.soft { (language.say("Import your vendor’s token file, or enroll your first token.",
                             "Importieren Sie die Token-Datei Ihres Lieferanten oder rollen Sie das erste Token aus.")) }
@@ -287,7 +287,7 @@ impl TokensPage<'_> {
 
     /// Renders the bulk actions, which appear once a token is selected.
     fn bulk_actions(&self, language: Language) -> Markup {
-        let act = |allowed: bool, action: &str, text: &str| {
+        let action_button = |allowed: bool, action: &str, text: &str| {
             html! { @if allowed { button.button form="list" name="action" value=(action) { (text) } } }
         };
         let TokenPermissions { reset, enable, disable, unassign, remove, .. } = self.permissions;
@@ -301,10 +301,10 @@ impl TokensPage<'_> {
                     }
                 }
                 div.stack {
-                    (act(reset, "unlock", language.say("Unlock", "Entsperren")))
-                    (act(disable, "disable", language.say("Disable", "Deaktivieren")))
-                    (act(enable, "enable", language.say("Enable", "Aktivieren")))
-                    (act(unassign, "unassign", language.say("Unassign", "Zuweisung aufheben")))
+                    (action_button(reset, "unlock", language.say("Unlock", "Entsperren")))
+                    (action_button(disable, "disable", language.say("Disable", "Deaktivieren")))
+                    (action_button(enable, "enable", language.say("Enable", "Aktivieren")))
+                    (action_button(unassign, "unassign", language.say("Unassign", "Zuweisung aufheben")))
                 }
                 @if remove { div { button.button.stop form="list" name="action" value="ask-remove" { (language.say("Delete…", "Löschen…")) } } }
             }
@@ -316,7 +316,7 @@ impl TokensPage<'_> {
 pub(crate) fn search(
     language: Language,
     address: &str,
-    (query, is_first): (&str, bool),
+    (query, has_focus): (&str, bool),
     hint: &str,
 ) -> Markup {
     html! {
@@ -324,7 +324,7 @@ pub(crate) fn search(
             div.search {
                 (Icon::Search)
                 input.input type="search" name="q" value=(query) aria-label=(language.say("Search", "Suchen")) placeholder=(hint)
-                    autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[is_first && query.is_empty()];
+                    autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[has_focus && query.is_empty()];
                 kbd aria-hidden="true" { "/" }
             }
         }

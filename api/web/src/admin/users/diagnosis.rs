@@ -14,9 +14,9 @@ impl UserPage<'_> {
         let user_name = self.short_name;
         let (tone, title) = match self.reason {
             DiagnosisReason::Ready => {
-                let is_unexpected = matches!(self.last_login, LastLogin::WrongCode | LastLogin::WrongPin);
+                let last_login_failed = matches!(self.last_login, LastLogin::WrongCode | LastLogin::WrongPin);
                 let title = say!(language, "{user_name} can log in", "{user_name} kann sich anmelden");
-                (if is_unexpected { Tone::Warn } else { Tone::Success }, title)
+                (if last_login_failed { Tone::Warn } else { Tone::Success }, title)
             }
             DiagnosisReason::NoToken if !self.bypass_rules.is_empty() => (
                 Tone::Warn,
@@ -65,10 +65,10 @@ impl UserPage<'_> {
     }
 
     fn explanation(&self, language: Language) -> String {
-        let several = self.tokens.len() > 1;
+        let has_several = self.tokens.len() > 1;
         let (english, german) = match self.reason {
             DiagnosisReason::Ready => return self.last_login(language),
-            DiagnosisReason::Locked if several => (
+            DiagnosisReason::Locked if has_several => (
                 "No token is usable; one is locked after too many wrong codes.",
                 "Kein Token ist nutzbar; eines ist nach zu vielen falschen Codes gesperrt.",
             ),
@@ -81,7 +81,7 @@ impl UserPage<'_> {
             }
             DiagnosisReason::Expired => ("The token has expired.", "Das Token ist abgelaufen."),
             DiagnosisReason::NotYetValid => ("The token is not valid yet.", "Das Token gilt noch nicht."),
-            DiagnosisReason::Disabled if several => {
+            DiagnosisReason::Disabled if has_several => {
                 ("All tokens are disabled.", "Alle Token sind deaktiviert.")
             }
             DiagnosisReason::Disabled => ("The only token is disabled.", "Das Token ist deaktiviert."),
@@ -106,7 +106,7 @@ impl UserPage<'_> {
                 "The token’s limits are corrupt, or a token that it depends on is missing.",
                 "Die Limits des Tokens sind beschädigt, oder ein benötigtes Token fehlt.",
             ),
-            DiagnosisReason::NoToken => return self.without_token(language),
+            DiagnosisReason::NoToken => return self.no_token_text(language),
             DiagnosisReason::UserForbidden => (
                 "No policy with the action authorize applies to this user.",
                 "Für diesen Benutzer gilt keine Richtlinie mit der Aktion authorize.",
@@ -136,7 +136,7 @@ impl UserPage<'_> {
         language.say(english, german).to_owned()
     }
 
-    fn without_token(&self, language: Language) -> String {
+    fn no_token_text(&self, language: Language) -> String {
         if self.bypass_rules.is_empty() {
             return language
                 .say("This user has no token yet.", "Dieser Benutzer hat noch kein Token.")
@@ -176,17 +176,17 @@ impl UserPage<'_> {
     fn suggested_fix(&self, language: Language) -> Markup {
         let TokenPermissions { reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
             self.permissions;
-        let worst = self.tokens.first();
+        let first_token = self.tokens.first();
         html! {
             @match self.reason {
                 DiagnosisReason::Locked => { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } }
                 DiagnosisReason::Disabled => { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } }
                 DiagnosisReason::UsedUp | DiagnosisReason::Expired | DiagnosisReason::NotYetValid | DiagnosisReason::Corrupt => {
-                    @if let (true, Some(item)) = (edit, worst) { (self.dialog_link("main", item, "edit", language.say("Edit limits…", "Limits ändern…"))) }
+                    @if let (true, Some(item)) = (edit, first_token) { (self.dialog_link("main", item, "edit", language.say("Edit limits…", "Limits ändern…"))) }
                 }
                 DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if enroll { (self.new_token("main", language)) } }
                 DiagnosisReason::Ready => {
-                    @if let Some(item) = worst {
+                    @if let Some(item) = first_token {
                         @if try_code && item.kind.shows_codes { (self.dialog_link("", item, "try", language.say("Test a code…", "Code testen…"))) }
                         @if self.last_login == LastLogin::WrongCode && resync { (self.dialog_link("", item, "resync", language.say("Resync…", "Synchronisieren…"))) }
                         @if self.last_login == LastLogin::WrongPin && set_pin { (self.dialog_link("", item, "pin", language.say("Set PIN…", "PIN setzen…"))) }

@@ -4,12 +4,12 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::users::paginate;
+use tessera_api_ops::user_paging::paginate;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::Column;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::policy::{self, GetEffectiveRules};
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
 use tessera_core::decide::tokens::revocation::user::EndSessions;
@@ -21,14 +21,14 @@ use tessera_core::facts::SearchTerm;
 use tessera_core::user::{RealmName, UserEntry};
 
 use super::view::{LastLogin, Rule, UserPage, UserToken, UsersPage};
-use crate::admin::audit::events;
+use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::policies::action_labels::action_sentence;
 use crate::admin::tokens::handler::{needs_resolver, token_permissions, user_match};
 use crate::admin::tokens::row::{self, full_name, user_url};
 use crate::admin::tokens::view::UserMatch;
-use crate::components::event::{Event, EventKind};
+use crate::components::audit_event::{Event, EventKind};
 use crate::components::pager::{Pager, page_number};
 use crate::components::token::{State, TokenTypeLabel, token_url};
 use crate::layout::Section;
@@ -43,20 +43,20 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     // With a single realm there is nothing to choose.
     let only = || ctx.realms().next().filter(|_| ctx.realms().count() == 1).map(ToString::to_string);
     let realm = params.owned("realm").or_else(only);
-    let user_count = match query.is_empty() && realm.is_none() {
+    let results = match query.is_empty() && realm.is_none() {
         true => UserSearchResult::default(),
         false => {
             call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: realm.clone() }).await?
         }
     };
     if let ([only], false, false) =
-        (user_count.users.as_slice(), call.page_request.is_fragment, query.is_empty())
+        (results.users.as_slice(), call.page_request.is_fragment, query.is_empty())
     {
         return Ok(reply::see_other(&user_url(only.realm.as_str(), &only.entry.login)));
     }
     let page = page_number(params);
-    let total = u64::try_from(user_count.users.len()).unwrap_or(u64::MAX);
-    let mut all: Vec<UserMatch> = user_count.users.iter().map(user_match).collect();
+    let total = u64::try_from(results.users.len()).unwrap_or(u64::MAX);
+    let mut all: Vec<UserMatch> = results.users.iter().map(user_match).collect();
     all.sort_by_cached_key(|user| user.name.to_lowercase());
     let first = usize::try_from((page - 1).saturating_mul(ROWS)).unwrap_or(usize::MAX);
     let visible: Vec<UserMatch> =
@@ -67,7 +67,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         realm: realm.as_deref().unwrap_or_default(),
         realms: &realms,
         users: &visible,
-        unreachable: &user_count.unavailable,
+        unreachable: &results.unavailable,
         needs_resolver: needs_resolver(&ctx),
         pager: Pager { page, size: ROWS, total },
     };
@@ -87,7 +87,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let entry = entry(&call, &ctx, &user).await?;
     let login = diagnosis.login.as_str();
     let recent_events =
-        events::newest(&call, &ctx, &[(Column::User, login), (Column::Realm, &realm)], true).await?;
+        recent_events::newest(&call, &ctx, &[(Column::User, login), (Column::Realm, &realm)], true).await?;
     let rules: Option<Vec<Rule>> = match ctx.may("system/read") {
         true => Some(
             call.run_as("system/explainPolicy", GetEffectiveRules { user: user.clone() })
@@ -169,7 +169,7 @@ async fn entry(
     user: &UserParams,
 ) -> Result<Option<std::sync::Arc<UserEntry>>, Failure> {
     let realms: Vec<RealmName> = user.realm().map(RealmName::normalized).into_iter().collect();
-    if !ctx.rights.has_in("admin/userlist", &realms) {
+    if !ctx.rights.has_in_realms("admin/userlist", &realms) {
         return Ok(None);
     }
     let term = SearchTerm { field: "username".to_owned(), pattern: user.user.clone() };

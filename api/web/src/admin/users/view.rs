@@ -5,9 +5,11 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
 
-use crate::admin::tokens::view::{TokenPermissions, UserMatch, first_step, search, unreachable_note};
+use crate::admin::tokens::view::{
+    TokenPermissions, UserMatch, add_resolver_prompt, search, unreachable_note,
+};
+use crate::components::audit_event::{self, Event};
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::event::{self, Event};
 use crate::components::form::url_encode;
 use crate::components::pager::Pager;
 use crate::components::token::{State, TokenTypeLabel};
@@ -47,7 +49,7 @@ impl UsersPage<'_> {
                         }
                     }
                     @if self.needs_resolver {
-                        div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (first_step(language)) }
+                        div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (add_resolver_prompt(language)) }
                     } @else if !has_query {
                         p.soft { (language.say("Enter part of a name, or choose a realm.", "Geben Sie einen Teil des Namens ein, oder wählen Sie einen Realm.")) }
                     } @else if self.users.is_empty() {
@@ -183,7 +185,7 @@ impl UserPage<'_> {
                             a.small href=(events) { (language.say("All events", "Alle Ereignisse")) }
                         }
                         @if recent_events.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
-                        @else { (event::table(language, recent_events)) }
+                        @else { (audit_event::table(language, recent_events)) }
                     }
                 }
             }
@@ -192,7 +194,7 @@ impl UserPage<'_> {
 
     fn header(&self, language: Language) -> Markup {
         let TokenPermissions { enroll, disable, lost, set_pin, .. } = self.permissions;
-        let has_new = self.reason != DiagnosisReason::NoToken;
+        let show_enroll = self.reason != DiagnosisReason::NoToken;
         let is_known = !matches!(self.reason, DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser);
         html! {
             header.head {
@@ -206,7 +208,7 @@ impl UserPage<'_> {
                     (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
                     (self.action_button("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))
                 }
-                @if enroll && has_new { (self.new_token(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
+                @if enroll && show_enroll { (self.new_token(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
             }
         }
     }

@@ -4,8 +4,8 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other, svg_uri};
 use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassigned};
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
-use tessera_core::decide::selfservice::unassigned::{ClaimToken, FindUnassigned};
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
@@ -13,13 +13,13 @@ use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
-use super::view::{self, ADDABLE, EnrollForm, ScanPage};
+use super::view::{self, ENROLLABLE, EnrollForm, ScanPage};
 use crate::components::form::url_encode;
 use crate::components::token;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require};
 use crate::selfservice::layout::FormError;
 use crate::selfservice::second_factor::view::FactorInput;
-use crate::selfservice::{recovery, verify};
+use crate::selfservice::{troubleshooting, verify_token};
 
 /// Length of the public ID at the start of a YubiKey OTP.
 const YUBICO_ID_LEN: usize = 12;
@@ -35,7 +35,7 @@ impl PortalContext {
                 account.may_add(token_type) && account.address(token_type) != Some(("", false))
             }
         };
-        ADDABLE.into_iter().filter(is_offered).collect()
+        ENROLLABLE.into_iter().filter(is_offered).collect()
     }
 }
 
@@ -48,7 +48,7 @@ pub(crate) async fn type_picker(call: Call) -> Result<Reply, Failure> {
 /// `ANY /selfservice/new/{type}`.
 pub(crate) async fn enroll_type(mut call: Call) -> Result<Reply, Failure> {
     let code = call.path_param("type").to_owned();
-    require(ADDABLE.contains(&code.as_str()))?;
+    require(ENROLLABLE.contains(&code.as_str()))?;
     match (form_action(&call).as_str(), code.as_str()) {
         ("begin", "stock") => claim_token(call).await,
         ("begin", _) => begin(&mut call, &code).await,
@@ -67,7 +67,7 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
         // Ignore values from the URL, since a link could prefill an attacker's number.
         value: call.params.text("typed").filter(|_| call.page_request.is_post).unwrap_or(stored),
         is_read_only: !may_edit,
-        finds_by_code: portal.account.may(&GET_SERIAL),
+        accepts_code: portal.account.may(&GET_SERIAL),
         pin: portal.account.pin_rule.clone(),
         error,
     };
@@ -76,10 +76,10 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
 
 pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure> {
     let (submitted, replaces) = (call.params.owned("typed"), call.params.owned("replaces"));
-    let given = call.params.take_secret("otpkey").filter(|_| !view::needs_no_input(code));
+    let provided = call.params.take_secret("otpkey").filter(|_| !view::needs_no_input(code));
     let options = Box::new(Init {
         token_type: Some(code.to_owned()),
-        seed: SeedSource { provided: given, generate: false },
+        seed: SeedSource { provided, generate: false },
         device_pin: call.params.take_secret("otppin"),
         yubico_id: submitted.as_ref().map(|submitted| submitted.chars().take(YUBICO_ID_LEN).collect()),
         phone: submitted.clone(),
@@ -109,9 +109,12 @@ pub(crate) async fn setup_page(
 ) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(call, SessionStage::Invited).await?;
     let (token, viewer) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
-    let mut question = portal.factor_form(call, token, None, problem);
-    let mut url =
-        enrolled.otpauth_url.as_ref().map(SecretText::expose).filter(|_| recovery::handler::can_drift(token));
+    let mut prompt = portal.factor_form(call, token, None, problem);
+    let mut url = enrolled
+        .otpauth_url
+        .as_ref()
+        .map(SecretText::expose)
+        .filter(|_| troubleshooting::handler::can_drift(token));
     for (name, detail) in &enrolled.detail {
         match (*name, detail) {
             ("lse_qr_url", EnrollmentDetail::Pairing(_, _, text)) => url = Some(text),
@@ -120,22 +123,22 @@ pub(crate) async fn setup_page(
                 return Ok(portal.page(call, &view::recovery_codes(viewer, &codes)));
             }
             ("registerrequest", EnrollmentDetail::Json(options)) => {
-                question.input = FactorInput::NewPasskey(options.clone());
+                prompt.input = FactorInput::NewPasskey(options.clone());
                 return Ok(
-                    portal.page(call, &portal.token_card(call, token).verify_page(viewer, &question, false))
+                    portal.page(call, &portal.token_card(call, token).verify_page(viewer, &prompt, false))
                 );
             }
             _ => {}
         }
     }
-    let Some(url) = url else { return verify::continue_setup(call, &portal, token, "ask").await };
+    let Some(url) = url else { return verify_token::continue_setup(call, &portal, token, "ask").await };
     let (image, key) = (svg_uri(url), token::grouped_secret(url));
     let page = ScanPage {
         image: &image,
         url,
         key: &key,
         replaces: call.params.non_empty("replaces").is_some(),
-        factor_form: &question,
+        factor_form: &prompt,
     };
     Ok(portal.page(call, &page.render(viewer)))
 }

@@ -9,7 +9,7 @@ use crate::selfservice::pin;
 use crate::selfservice::second_factor::view::FactorForm;
 
 /// The enrollable token types, in display order. `stock` means claiming an existing token.
-pub(crate) const ADDABLE: [&str; 12] =
+pub(crate) const ENROLLABLE: [&str; 12] =
     ["totp", "fido2", "push", "tan", "stock", "sms", "email", "qr", "yubico", "hmac", "motp", "pw"];
 
 /// Returns true if enrolling this type needs no input.
@@ -18,7 +18,7 @@ pub(crate) fn needs_no_input(code: &str) -> bool {
 }
 
 fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str)) {
-    let (icon, [name, hint], [named, hinted]) = match code {
+    let (icon, [name, hint], [name_de, hint_de]) = match code {
         "totp" => (
             Icon::Phone,
             ["Authenticator app", "Your phone shows a code"],
@@ -76,7 +76,7 @@ fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static 
             ["Zweites Passwort", "Ein festes Passwort"],
         ),
     };
-    (icon, (viewer.say(name, named), viewer.say(hint, hinted)))
+    (icon, (viewer.say(name, name_de), viewer.say(hint, hint_de)))
 }
 
 pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Markup {
@@ -119,7 +119,7 @@ pub(crate) struct EnrollForm<'a> {
     pub(crate) value: &'a str,
     pub(crate) is_read_only: bool,
     /// Whether a code is accepted instead of a serial.
-    pub(crate) finds_by_code: bool,
+    pub(crate) accepts_code: bool,
     pub(crate) pin: Option<PinRule>,
     pub(crate) error: Option<FormError>,
 }
@@ -148,7 +148,7 @@ impl EnrollForm<'_> {
                     (line("otppin", "password", viewer.say("App PIN", "PIN der App")))
                 }
                 "stock" => {
-                    (line("typed", "text", match self.finds_by_code {
+                    (line("typed", "text", match self.accepts_code {
                         true => viewer.say("Serial number (on the back) or current code", "Seriennummer auf der Rückseite oder ein Code"),
                         false => viewer.say("Serial number (on the back)", "Seriennummer auf der Rückseite"),
                     }))

@@ -3,19 +3,19 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::history;
 use tessera_api_ops::audit::last_login::LOGINS;
+use tessera_api_ops::audit::user_history;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 
 use super::view;
-use crate::admin::audit::events;
-use crate::components::event::Event;
+use crate::admin::audit::recent_events;
+use crate::components::audit_event::Event;
 use crate::selfservice::context::PortalContext;
 
 const ROWS: u64 = 40;
 
 /// Actions listed in addition to logins: portal sign-ins and changes to sign-in methods.
-const CHANGES: [&str; 18] = [
+const EXTRA_ACTIONS: [&str; 18] = [
     "validate/check_t",
     "validate/check_yubikey",
     "userservice/login",
@@ -38,11 +38,15 @@ const CHANGES: [&str; 18] = [
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    let filter = Filter::is(Column::Action, LOGINS.into_iter().chain(CHANGES).map(Pattern::glob).collect());
+    let filter = Filter::matching(
+        Column::Action,
+        LOGINS.into_iter().chain(EXTRA_ACTIONS).map(Pattern::glob).collect(),
+    );
     let (rows, _) =
-        history::own_rows(&call, Query { filter, descending: true, take: ROWS, ..Query::default() }).await?;
+        user_history::own_rows(&call, Query { filter, descending: true, take: ROWS, ..Query::default() })
+            .await?;
     let event = |row| {
-        let event = events::event(&call, row);
+        let event = recent_events::event(&call, row);
         match portal.token(&event.serial) {
             Ok(token) => {
                 Event { serial: portal.token_card(&call, token).name(portal.language).to_owned(), ..event }

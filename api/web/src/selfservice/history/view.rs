@@ -2,7 +2,7 @@
 
 use maud::html;
 
-use crate::components::event::Event;
+use crate::components::audit_event::Event;
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 
 /// Renders the events, newest first. Their `serial` holds the token's display name.

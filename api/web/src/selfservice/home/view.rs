@@ -7,7 +7,7 @@ use crate::components::token::State;
 use crate::components::{Icon, Note, Tone};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::token::view::TokenCard;
-use crate::selfservice::{enroll, recovery};
+use crate::selfservice::{enroll, troubleshooting};
 
 /// Warn when no more than this many recovery codes remain.
 const LOW_CODES_THRESHOLD: usize = 2;
@@ -28,7 +28,7 @@ pub(crate) struct Home<'a> {
 impl Home<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let (title, lead) = self.headline(viewer);
-        let problems = self.help_links(viewer);
+        let links = self.help_links(viewer);
         let body = html! {
             (self.low_codes_warning(viewer))
             @if self.methods.is_empty() { (enroll::view::type_list(viewer, self.enrollable_types)) } @else {
@@ -40,7 +40,7 @@ impl Home<'_> {
                     ul.card { @for method in self.methods { (method.list_item(viewer, &buttons(viewer, method))) } }
                 }
             }
-            @if !problems.0.is_empty() { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (problems) } } }
+            @if !links.0.is_empty() { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (links) } } }
         };
         PortalPage::new(Layout::Home, &title, lead, body)
     }
@@ -51,11 +51,11 @@ impl Home<'_> {
             "Your helpdesk can set up a sign-in method for you.",
             "Ihr Helpdesk kann eine Anmeldemethode für Sie einrichten.",
         );
-        let unless_closed = |text| if self.enrollable_types.is_empty() { helpdesk } else { text };
+        let or_helpdesk = |text| if self.enrollable_types.is_empty() { helpdesk } else { text };
         match self.methods.iter().filter(|method| method.state == State::Ready).count() {
             0 if self.methods.is_empty() => (
                 say!(language, "Protect your account, {name}", "Schützen Sie Ihr Konto"),
-                unless_closed(viewer.say("Choose how to verify your identity. It only takes a minute.", "Wählen Sie, wie Sie Anmeldungen bestätigen. Das dauert eine Minute.")),
+                or_helpdesk(viewer.say("Choose how to verify your identity. It only takes a minute.", "Wählen Sie, wie Sie Anmeldungen bestätigen. Das dauert eine Minute.")),
             ),
             0 => (
                 say!(language, "You cannot sign in at the moment, {name}", "Sie können sich im Moment nicht anmelden"),
@@ -79,7 +79,7 @@ impl Home<'_> {
     }
 
     fn low_codes_warning(&self, viewer: Viewer<'_>) -> Markup {
-        let is_short_list = self
+        let is_running_low = self
             .methods
             .iter()
             .filter_map(|method| method.codes_left)
@@ -93,7 +93,7 @@ impl Home<'_> {
             text: "",
             buttons: self.enrollable_types.contains(&"tan").then_some(renew),
         };
-        html! { @if is_short_list { div.block { (note.inline()) } } }
+        html! { @if is_running_low { div.block { (note.inline()) } } }
     }
 
     fn help_links(&self, viewer: Viewer<'_>) -> Markup {
@@ -124,7 +124,7 @@ impl Home<'_> {
             @if self.may_block { (viewer.menu_item("/selfservice/lost", None, Icon::Phone, lost)) }
             @match self.phones {
                 [] => {}
-                [only] => (viewer.menu_item(&recovery::view::replacement_url(only), Some("begin"), Icon::Swap, moved)),
+                [only] => (viewer.menu_item(&troubleshooting::view::replacement_url(only), Some("begin"), Icon::Swap, moved)),
                 _ => (viewer.menu_item("/selfservice/moved", None, Icon::Swap, moved)),
             }
             @if self.may_resync { (viewer.menu_item("/selfservice/refused", None, Icon::Warning, refused)) }

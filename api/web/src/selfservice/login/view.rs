@@ -103,8 +103,8 @@ impl SecondStep<'_> {
                 (error_note(viewer, self.error.as_ref()))
                 @if let Some(method) = &self.preferred { (choose(method, "button main wide")) }
                 @match (&self.preferred, &self.factor_form) {
-                    (Some(_), Some(question)) => { p.or { span { (viewer.say("or", "oder")) } } (question.render(viewer, "")) }
-                    (None, Some(question)) => (question.render(viewer, "main")),
+                    (Some(_), Some(prompt)) => { p.or { span { (viewer.say("or", "oder")) } } (prompt.render(viewer, "")) }
+                    (None, Some(prompt)) => (prompt.render(viewer, "main")),
                     (Some(_), None) => {}
                     (None, None) => p { (viewer.say("None of your sign-in methods is available.", "Keine Ihrer Anmeldemethoden ist verfügbar.")) },
                 }

@@ -6,7 +6,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::svg_uri;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::verify::{
+use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep, responds_out_of_band,
 };
 use tessera_core::decide::stored::sessions::IssuedSession;
@@ -35,20 +35,20 @@ pub(crate) enum Step {
 pub(crate) async fn step(
     call: &mut Call,
     purpose: VerifyPurpose,
-    requested: &str,
+    action: &str,
     token: Option<&OwnToken>,
 ) -> Result<Step, Failure> {
     let name = if purpose == VerifyPurpose::SignIn { "login" } else { "verify" };
     let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
     let (pin, transaction) = (call.params.take_secret("pin"), call.params.owned("transaction"));
     let is_passkey = token.is_some_and(|token| token.effective_type == TokenType::Fido2);
-    let watch = || {
+    let poll = || {
         call.run_in_session(
             name,
             PollChallenges { transaction: transaction.clone(), offline: false, is_sign_in: true },
         )
     };
-    let (step, mut failed) = match (requested, otp) {
+    let (step, mut error) = match (action, otp) {
         ("ask", _) if token.is_some_and(OwnToken::needs_challenge) => {
             (Some(VerifyStep::Challenge), FormError::ChallengeFailed)
         }
@@ -57,7 +57,7 @@ pub(crate) async fn step(
             if is_passkey { FormError::Passkey } else { FormError::WrongCode },
         ),
         ("answer", None) if transaction.is_some() => {
-            (watch().await?.can_collect.then_some(VerifyStep::Collect), FormError::Pending)
+            (poll().await?.can_collect.then_some(VerifyStep::Collect), FormError::Pending)
         }
         _ => return Ok(Step::Prompt(None, None)),
     };
@@ -74,25 +74,25 @@ pub(crate) async fn step(
             Ok(VerifyOutcome { accepted: true, new_session: issued, .. }) => {
                 return Ok(Step::Accepted(issued));
             }
-            Ok(proven) => {
-                if let Some(challenge) = proven.prompt.and_then(|prompt| prompt.challenge) {
+            Ok(outcome) => {
+                if let Some(challenge) = outcome.prompt.and_then(|prompt| prompt.challenge) {
                     return Ok(Step::Prompt(Some(OpenChallenge::of(&challenge)), None));
                 }
             }
-            Err(failure) => failed = form_error(failure)?,
+            Err(failure) => error = form_error(failure)?,
         }
     }
     if transaction.is_none() || is_passkey {
-        return Ok(Step::Prompt(None, Some(failed)));
+        return Ok(Step::Prompt(None, Some(error)));
     }
-    Ok(match watch().await?.challenges.into_iter().find(|status| status.open) {
+    Ok(match poll().await?.challenges.into_iter().find(|status| status.open) {
         Some(status) => Step::Prompt(
             Some(OpenChallenge {
                 transaction: status.transaction_id.to_string(),
                 message: status.message,
                 request: None,
             }),
-            Some(failed),
+            Some(error),
         ),
         None => Step::Prompt(None, Some(FormError::ChallengeClosed)),
     })
@@ -153,7 +153,7 @@ impl PortalContext {
         error: Option<FormError>,
     ) -> FactorForm {
         let method = self.token_card(call, token);
-        let requested = match &open {
+        let input = match &open {
             None if is_unpaired(token) => FactorInput::Pairing(method.serial.clone()),
             None if token.needs_challenge() => FactorInput::Challenge,
             Some(OpenChallenge { request: Some(request), .. }) => FactorInput::Passkey(request.clone()),
@@ -169,7 +169,7 @@ impl PortalContext {
             _ if has_digits(token) => FactorInput::Code(token.row.digits),
             _ => FactorInput::Text,
         };
-        let is_early = matches!(requested, FactorInput::Challenge)
+        let awaits_challenge = matches!(input, FactorInput::Challenge)
             && !responds_out_of_band(token.token_type)
             && token.token_type != TokenType::Fido2;
         FactorForm {
@@ -177,8 +177,12 @@ impl PortalContext {
             name: method.name(self.language).to_owned(),
             serial: method.serial,
             transaction: open.map(|open| open.transaction).unwrap_or_default(),
-            input: requested,
-            pin: self.account.pin_rule.clone().filter(|_| token.is_pending && !token.has_pin && !is_early),
+            input,
+            pin: self
+                .account
+                .pin_rule
+                .clone()
+                .filter(|_| token.is_pending && !token.has_pin && !awaits_challenge),
             error,
             completes_enrollment: !token.is_finished(),
         }

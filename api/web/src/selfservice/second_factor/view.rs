@@ -59,10 +59,10 @@ impl FactorForm {
             FactorInput::Challenge => action = "ask",
             FactorInput::Code(_) | FactorInput::Text => {}
         }
-        let stays = self.completes_enrollment && matches!(self.input, FactorInput::Code(_));
+        let updates_in_place = self.completes_enrollment && matches!(self.input, FactorInput::Code(_));
         let is_first_step = sign.or(make).is_some() && self.pin.is_none() && self.error.is_none();
         html! {
-            form.question #confirm method="post" action=(self.address) data-part=[stays.then_some("confirm")]
+            form.question #confirm method="post" action=(self.address) data-part=[updates_in_place.then_some("confirm")]
                 data-wait=[wait] data-sign=[sign] data-passkey=[make] data-at-once[is_first_step] {
                 (hidden("csrf_token", viewer.csrf)) (hidden("do", action))
                 (hidden("serial", &self.serial)) (hidden("transaction", &self.transaction))

@@ -7,7 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, svg_uri, web_page};
 use tessera_core::decide::login::validate::{Check, Verdict};
-use tessera_core::decide::selfservice::verify::responds_out_of_band;
+use tessera_core::decide::selfservice::verify_factor::responds_out_of_band;
 use tessera_core::record::{Key, Record, TokenType};
 use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::state::StateRead as _;
@@ -32,9 +32,9 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let address = format!("/{}", call.caller.action);
     let issued = own_challenge(&call).await?;
     if !call.page_request.is_post && call.params.has("ticket") {
-        let waits = issued.is_some_and(|issued| issued.open);
+        let is_pending = issued.is_some_and(|issued| issued.open);
         return Ok(Reply::empty(
-            if waits { StatusCode::NO_CONTENT } else { StatusCode::OK },
+            if is_pending { StatusCode::NO_CONTENT } else { StatusCode::OK },
             ReplyOutcome::Ok,
         ));
     }
@@ -56,13 +56,14 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
             .enrollment_url()
             .or(Some(challenge.message.as_str()).filter(|message| message.contains("://")))
     });
-    let on_phone =
+    let out_of_band =
         challenge.filter(|challenge| TokenType::find(challenge.token_type).is_some_and(responds_out_of_band));
-    let ticket =
-        on_phone.and_then(|challenge| ticket(&call, challenge.transaction_id.as_str())).unwrap_or_default();
+    let ticket = out_of_band
+        .and_then(|challenge| ticket(&call, challenge.transaction_id.as_str()))
+        .unwrap_or_default();
     let (image, wait) = (
         code.map(svg_uri),
-        on_phone
+        out_of_band
             .map(|challenge| format!("{address}?transactionid={}&ticket={ticket}", challenge.transaction_id)),
     );
     let page = TestLogin {
@@ -103,14 +104,14 @@ async fn check(call: &mut Call) -> Result<Verdict, Failure> {
     };
     match call.run_as("validate/check", request).await {
         Err(Failure::Refused { .. }) => Ok(Verdict::default()),
-        checked => checked,
+        result => result,
     }
 }
 
 /// Returns a ticket that replaces the PIN while polling, so that the PIN is not embedded in the page.
 fn ticket(call: &Call, transaction: &str) -> Option<String> {
-    let print = call.shared.node.keyring().fingerprint(format!("test login {transaction}").as_bytes());
-    Some(tessera_core::base64url::encode(&print.ok()?))
+    let digest = call.shared.node.keyring().fingerprint(format!("test login {transaction}").as_bytes());
+    Some(tessera_core::base64url::encode(&digest.ok()?))
 }
 
 /// Returns the requested challenge if the request has a valid ticket for it.
@@ -119,7 +120,7 @@ async fn own_challenge(call: &Call) -> Result<Option<Arc<tessera_core::record::C
     else {
         return Ok(None);
     };
-    if !ticket(call, id).is_some_and(|right| constant_time_eq(right.as_bytes(), sent.as_bytes())) {
+    if !ticket(call, id).is_some_and(|expected| constant_time_eq(expected.as_bytes(), sent.as_bytes())) {
         return Ok(None);
     }
     let state = call.shared.node.store().barrier().await.map_err(|error| Failure::Run(error.into()))?;

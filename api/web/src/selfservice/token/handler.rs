@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, SET_DESCRIPTION, SET_MOTP_PIN, UNASSIGN, VERIFY,
@@ -36,8 +36,8 @@ impl PortalContext {
         let target =
             ["phone", "email_address"].into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
         // Trying a recovery code would use it up.
-        let is_tried = token.is_usable() && token.codes_left.is_none() && self.account.may(&VERIFY);
-        let is_finishable =
+        let can_test = token.is_usable() && token.codes_left.is_none() && self.account.may(&VERIFY);
+        let can_finish =
             token.is_unconfirmed || (!token.is_finished() && self.account.types.contains(&token.token_type));
         TokenCard {
             serial: token.row.serial.to_string(),
@@ -47,7 +47,7 @@ impl PortalContext {
             state,
             last_used: token.row.last_success_at.map(|at| local_time::format_timestamp(call, at)),
             codes_left: token.codes_left,
-            may_verify: (is_tried || is_finishable) && token.effective_type != TokenType::U2f,
+            may_verify: (can_test || can_finish) && token.effective_type != TokenType::U2f,
         }
     }
 
@@ -95,7 +95,7 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     }
     let portal = PortalContext::open(&call).await?;
     let (account, token) = (&portal.account, portal.token(&serial)?);
-    let possible = [
+    let candidates = [
         ("rename", &SET_DESCRIPTION, true),
         ("pin", &SET_MOTP_PIN, token.token_type == TokenType::Motp),
         ("reset", &RESET, token.unusable_reason == Some(UnusableReason::Locked)),
@@ -104,9 +104,9 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
         ("unassign", &UNASSIGN, true),
         ("delete", &DELETE, true),
     ];
-    let permitted: Vec<&str> = possible
+    let permitted: Vec<&str> = candidates
         .into_iter()
-        .filter(|(_, right, fits)| *fits && account.may(right))
+        .filter(|(_, right, applies)| *applies && account.may(right))
         .map(|(action_name, ..)| action_name)
         .collect();
     let page = TokenPage {

@@ -80,19 +80,14 @@ impl TokenCard {
     }
 
     /// Renders the page that tests the token or completes its setup, without showing the seed again.
-    pub(crate) fn verify_page(
-        &self,
-        viewer: Viewer<'_>,
-        question: &FactorForm,
-        may_renew: bool,
-    ) -> PortalPage {
+    pub(crate) fn verify_page(&self, viewer: Viewer<'_>, prompt: &FactorForm, may_renew: bool) -> PortalPage {
         let body = html! {
-            div.card.door { (question.render(viewer, "main")) }
+            div.card.door { (prompt.render(viewer, "main")) }
             @if may_renew {
                 div.else { (viewer.form(&self.verify_url(), "renew", "", &html! { button.plain.link { (viewer.say("Start over", "Von vorn beginnen")) } })) }
             }
         };
-        let title = if question.completes_enrollment {
+        let title = if prompt.completes_enrollment {
             viewer.say("Finish setting up", "Einrichtung abschließen")
         } else {
             viewer.say("Test your sign-in method", "Methode testen")

@@ -54,7 +54,7 @@ impl ProgramETokens {
             let input =
                 format!("key={seed}\nuserpin={user_pin}\nsopin={officer_pin}\nlabel={}\n", self.label);
             let outcome = match run(program, &[], &input) {
-                Ok(printed) => self.enroll(client, &printed, (seed, &user_pin, &officer_pin)).await,
+                Ok(stdout) => self.enroll(client, &stdout, (seed, &user_pin, &officer_pin)).await,
                 Err(problem) => Err(problem),
             };
             match outcome {
@@ -73,10 +73,10 @@ impl ProgramETokens {
     async fn enroll(
         &self,
         client: &Client,
-        printed: &str,
+        stdout: &str,
         (seed, user_pin, officer_pin): (String, &str, &str),
     ) -> anyhow::Result<String> {
-        let serial = printed.lines().find_map(|line| line.trim().strip_prefix("serial="));
+        let serial = stdout.lines().find_map(|line| line.trim().strip_prefix("serial="));
         let serial = serial.map(str::trim).filter(|serial| !serial.is_empty());
         let serial = serial.ok_or_else(|| anyhow::anyhow!("the program did not print `serial=…`"))?;
         let extra = [("userpin", user_pin), ("sopin", officer_pin)];

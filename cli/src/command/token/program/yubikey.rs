@@ -128,10 +128,10 @@ impl ProgramYubikeys {
         token.extra.push(("enable".to_owned(), "false".to_owned()));
         let serial = client.init_token(&token).await?.serial;
         let device = to_strings(&["--device", &key.to_string(), "otp"]);
-        let read = input.as_ref().map_or("", Secret::expose);
-        let printed = run(&self.program, &[device, arguments].concat(), read)?;
+        let stdin = input.as_ref().map_or("", Secret::expose);
+        let stdout = run(&self.program, &[device, arguments].concat(), stdin)?;
         if input.is_none() {
-            token.otpkey = Some(parse_key(&printed)?);
+            token.otpkey = Some(parse_key(&stdout)?);
             client.init_token(&token).await?;
         }
         client.enable_tokens(&TokenSelector::serial(&serial)).await?;
@@ -176,16 +176,16 @@ impl ProgramYubikeys {
     fn aes(&self, key: u32) -> anyhow::Result<Plan> {
         let slot = self.slot.to_string();
         let (seed, private) = (hex(&*random::<16>()?), hex(&*random::<6>()?));
-        let prefix = self.prefix.clone().unwrap_or_else(|| prefix_of(key));
-        let known = to_strings(&["yubiotp", "--public-id", &prefix]);
+        let prefix = self.prefix.clone().unwrap_or_else(|| serial_to_prefix(key));
+        let base_args = to_strings(&["yubiotp", "--public-id", &prefix]);
         let generated = to_strings(&["--generate-private-id", "--generate-key", "--force", &slot]);
-        let given = to_strings(&["--private-id", &private, "--key", &seed, "--force", &slot]);
+        let explicit = to_strings(&["--private-id", &private, "--key", &seed, "--force", &slot]);
         let token = InitRequest {
             otpkey: Some(Secret::new(seed)),
             extra: vec![("public_uid".to_owned(), prefix)],
             ..request("yubikey", "UBAM", key, self.slot)
         };
-        let (printed, arguments) = ([known.clone(), given].concat(), [known, generated].concat());
+        let (printed, arguments) = ([base_args.clone(), explicit].concat(), [base_args, generated].concat());
         Ok(Plan { token, printed_args: printed, arguments, input: None })
     }
 
@@ -210,9 +210,9 @@ fn ykman_input(secret: &str) -> Secret {
 }
 
 /// Extracts the AES key from the output of `ykman`: the only word of 32 hexadecimal digits.
-fn parse_key(printed: &str) -> anyhow::Result<Secret> {
+fn parse_key(stdout: &str) -> anyhow::Result<Secret> {
     let is_key = |word: &&str| word.len() == 32 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let key = printed.split_whitespace().find(is_key);
+    let key = stdout.split_whitespace().find(is_key);
     key.map(Secret::from).ok_or_else(|| anyhow::anyhow!("ykman did not print the key it generated"))
 }
 
@@ -226,7 +226,7 @@ fn request(token_type: &str, prefix: &str, key: u32, slot: u8) -> InitRequest {
 }
 
 /// The ASCII digits of a key's serial number in modhex: `/validate/check_yubikey` uses them to find the token.
-fn prefix_of(key: u32) -> String {
+fn serial_to_prefix(key: u32) -> String {
     let nibbles: Vec<u8> = key.to_string().bytes().flat_map(|byte| [byte >> 4, byte & 15]).collect();
     to_alphabet(&nibbles, MODHEX)
 }
@@ -257,13 +257,13 @@ mod tests {
 
     #[test]
     fn prefixes_are_serial_numbers() {
-        assert_eq!(prefix_of(1_382_015), "ebeeejedecebeg");
+        assert_eq!(serial_to_prefix(1_382_015), "ebeeejedecebeg");
         assert!(is_prefix("ecebeeejedecebeg") && !is_prefix("ecebeeejedecebe") && !is_prefix("abcd"));
     }
 
     /// The output format of ykman 4 and 5.
     #[test]
-    fn the_key_is_read_back() {
+    fn parses_the_key_from_ykman_output() {
         let printed = "Using a randomly generated private ID: 7b6c0b7b6c4a\n\
             Using a randomly generated secret key: 095a983a431805c663f6d9aaab144b5c\n";
         assert_eq!(parse_key(printed).unwrap().expose(), "095a983a431805c663f6d9aaab144b5c");

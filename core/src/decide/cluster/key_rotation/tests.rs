@@ -66,20 +66,20 @@ fn old_key_is_not_needed_after_rotation() {
     assert!(check(&mut state, &format!("1234{}", OTPS[0])));
     let signing = signing_key(&state, &state.keyring).unwrap().unwrap();
     let before = ClusterKeyUsage::of(&state);
-    assert_eq!(before.needed().collect::<Vec<_>>(), [KeyId(1)]);
+    assert_eq!(before.required_keys().collect::<Vec<_>>(), [KeyId(1)]);
     assert_eq!(before.pins, BTreeMap::from([(KeyId(1), 1)]));
 
     assert_eq!(state.run(&SwitchKey { to: KeyId(2) }), Ok(KeyId(1)));
     refresh(&mut state);
     assert_eq!(current_key(&state).unwrap().0, KeyId(2));
-    assert_eq!(ClusterKeyUsage::of(&state).needed().collect::<Vec<_>>(), [KeyId(1), KeyId(2)]);
+    assert_eq!(ClusterKeyUsage::of(&state).required_keys().collect::<Vec<_>>(), [KeyId(1), KeyId(2)]);
     assert!(check(&mut state, &format!("1234{}", OTPS[1])), "must work before re-encryption");
 
     let done = reseal_all(&mut state);
     // The seed, the administrator's password, the signing keys of sessions and of the audit log.
     assert_eq!(done, ResealCounts { done: 4, unreadable: 0 });
     let after = ClusterKeyUsage::of(&state);
-    assert_eq!(after.needed().collect::<Vec<_>>(), [KeyId(2)]);
+    assert_eq!(after.required_keys().collect::<Vec<_>>(), [KeyId(2)]);
     assert_eq!(after.pin_keys, [KeyId(1)]);
 
     forget_key_1(&mut state);
@@ -89,7 +89,7 @@ fn old_key_is_not_needed_after_rotation() {
     let password = SecretText::from("toor");
     assert!(state.run(&AdminLogin { login: "root".to_owned(), password }).unwrap().is_some());
     enroll(&mut state, "T2");
-    assert_eq!(ClusterKeyUsage::of(&state).needed().collect::<Vec<_>>(), [KeyId(2)]);
+    assert_eq!(ClusterKeyUsage::of(&state).required_keys().collect::<Vec<_>>(), [KeyId(2)]);
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn second_rotation_keeps_both_old_pin_keys() {
     refresh(&mut state);
     reseal_all(&mut state);
     let found = ClusterKeyUsage::of(&state);
-    assert_eq!(found.needed().collect::<Vec<_>>(), [KeyId(3)]);
+    assert_eq!(found.required_keys().collect::<Vec<_>>(), [KeyId(3)]);
     assert_eq!(found.pin_keys, [KeyId(1), KeyId(2)]);
     state.keyring = Keyring::new(KeyId(3), &[11; 32]);
     refresh(&mut state);
@@ -147,7 +147,7 @@ fn reseal_batch_conflicts_with_token_change() {
     assert!(matches!(state.apply(batch), Outcome::Conflict(..)));
     reseal_all(&mut state);
     assert_eq!(&*state.token("T1").description, "changed meanwhile");
-    assert_eq!(ClusterKeyUsage::of(&state).needed().collect::<Vec<_>>(), [KeyId(2)]);
+    assert_eq!(ClusterKeyUsage::of(&state).required_keys().collect::<Vec<_>>(), [KeyId(2)]);
 }
 
 #[test]
@@ -160,9 +160,9 @@ fn switch_rejects_unknown_key_and_ignores_current_key() {
     assert_eq!(current_key(&state).unwrap().0, KeyId(1));
     state.run(&SwitchKey { to: KeyId(2) }).unwrap();
     assert_eq!(&*state.last_audit().action_detail, "key 1 -> 2");
-    let mut without = Keyring::new(KeyId(1), &[7; 32]);
-    assert_eq!(sync_keyring(&state, &mut without), Err(SealError::UnknownKey(KeyId(2))));
-    let sealed = without.seal(Purpose::Seed, "T1", b"x", [1; 12]);
+    let mut old_keyring = Keyring::new(KeyId(1), &[7; 32]);
+    assert_eq!(sync_keyring(&state, &mut old_keyring), Err(SealError::UnknownKey(KeyId(2))));
+    let sealed = old_keyring.seal(Purpose::Seed, "T1", b"x", [1; 12]);
     assert_eq!(sealed, Err(SealError::UnknownKey(KeyId(2))), "must not fall back to the old key");
 }
 

@@ -11,13 +11,13 @@ impl Request for Probe {
     type Reply = (UserResolution, Vec<Serial>, Vec<RealmName>);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let identified = identify(cx, &self.0)?;
-        let UserResolution::Known(user) = &identified else {
-            return Ok((identified, Vec::new(), Vec::new()));
+        let resolution = identify(cx, &self.0)?;
+        let UserResolution::Known(user) = &resolution else {
+            return Ok((resolution, Vec::new(), Vec::new()));
         };
         let tokens = tokens_of(cx, user);
         let realms = realms_of(cx, &user.owner);
-        Ok((identified, tokens, realms))
+        Ok((resolution, tokens, realms))
     }
 }
 
@@ -35,9 +35,9 @@ fn directory() -> TestState {
 }
 
 /// Formats as `user@realm#id` if known, `?user@realm` if unknown, `!user@realm` if ambiguous, `-` if absent.
-fn outcome(identified: &UserResolution) -> String {
+fn format_resolution(resolution: &UserResolution) -> String {
     let realm = |user: &RequestUser| user.realm.as_ref().map_or(String::new(), ToString::to_string);
-    match identified {
+    match resolution {
         UserResolution::NoUser => "-".to_owned(),
         UserResolution::Unknown(user) => format!("?{}@{}", user.login, realm(user)),
         UserResolution::Ambiguous(user) => format!("!{}@{}", user.login, realm(user)),
@@ -49,7 +49,7 @@ fn outcome(identified: &UserResolution) -> String {
 fn check(state: &mut TestState, params: UserParams, expected: &str) {
     let debug = format!("{params:?}");
     let (identified, ..) = state.run(&Probe(params)).unwrap();
-    assert_eq!(outcome(&identified), expected, "{debug}");
+    assert_eq!(format_resolution(&identified), expected, "{debug}");
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
         let mut state = TestState::with_users();
         state.add_realm("both", &resolvers);
         let duplicates = state.directory.iter().map(|user| user.entry.clone()).take(2).collect();
-        let of_guests = |state: &mut TestState| {
+        let guests_query = |state: &mut TestState| {
             let question = state.questions.iter().find(|question| {
                 matches!(question, Question::UserByLogin { resolver, .. }
                         if resolver.spec == TestState::spec("guests"))
@@ -167,7 +167,7 @@ fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
             question.cloned().unwrap()
         };
         check(&mut state, params("alice", "both", ""), "alice@both#u1");
-        let question = of_guests(&mut state);
+        let question = guests_query(&mut state);
         state.answers.push((question, Answer::Users(duplicates)));
         check(&mut state, params("alice", "both", ""), "!alice@both");
         check(&mut state, params("alice", "both", "staff"), "alice@both#u1");

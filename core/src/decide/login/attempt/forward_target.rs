@@ -3,8 +3,8 @@
 use super::{CheckResult, CheckedToken, Context};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::policy_realms;
-use crate::decide::policies::{PolicyTarget, is_set};
-use crate::decide::usage::lock;
+use crate::decide::policy_lookup::{PolicyTarget, is_set};
+use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::NO_FAILCOUNTER_FORWARDING;
 use crate::record::{Key, Record};
@@ -32,12 +32,12 @@ pub(crate) fn update_target(
     let before = cx.view.usage(&target.serial);
     let mut usage = before.clone();
     match (change, &candidate.result) {
-        (TargetUpdate::Accepted { login_succeeded: alone }, CheckResult::Valid { proof, .. }) => {
+        (TargetUpdate::Accepted { login_succeeded }, CheckResult::Valid { proof, .. }) => {
             let usage = Arc::make_mut(&mut usage);
             rules.advance(usage, proof.clone());
-            if *alone {
+            if *login_succeeded {
                 if !keep_fail_counter {
-                    lock::clear(usage);
+                    lockout::clear(usage);
                 }
                 if let Some(changed) = rules.on_success(&target.token) {
                     cx.view.put_token(&target.serial, changed);
@@ -47,7 +47,7 @@ pub(crate) fn update_target(
         (TargetUpdate::Failed, _) => {
             if !keep_fail_counter {
                 // The user logging in is the owner of the forward token.
-                lock::record_failure(cx, None, (&target.serial, &target.token), &mut usage)?;
+                lockout::record_failure(cx, None, (&target.serial, &target.token), &mut usage)?;
             }
             let usage = Arc::make_mut(&mut usage);
             apply_resync_update(usage, target.resync);

@@ -1,7 +1,7 @@
 //! Combines the per-token results into a verdict and writes the changes.
 
 use super::forward_target::{TargetUpdate, update_target};
-use super::phone::is_unconfirmed_push;
+use super::push::is_unconfirmed_push;
 use std::sync::Arc;
 
 use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};
@@ -9,11 +9,11 @@ use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
 use crate::decide::login::validate::{UsedToken, Verdict};
-use crate::decide::login::{offline, rollout};
-use crate::decide::stored::quota::Quota;
+use crate::decide::login::{offline, rollout_tokens};
+use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::change_token;
-use crate::decide::usage::limits::count;
-use crate::decide::usage::lock;
+use crate::decide::usage::limits::increment;
+use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::value::OtpPinMode;
@@ -27,7 +27,7 @@ impl TokenChecker<'_> {
         };
         let valid = count_where(|result| matches!(result, CheckResult::Valid { .. }));
         let challenged = count_where(|result| matches!(result, CheckResult::Challenged(_)));
-        let blame = FailureScope::of(&candidates);
+        let failure_scope = FailureScope::of(&candidates);
         if valid == 0 {
             if let Some(verdict) = Self::complete_confirmed(cx, &candidates) {
                 return Ok(verdict);
@@ -50,7 +50,7 @@ impl TokenChecker<'_> {
                 cx.note_failure(self.skip_reason.unwrap_or(FailureReason::NoMatchingToken));
                 Verdict::default()
             }
-            (0, 0, false) => self.fail(cx, &mut candidates, blame)?,
+            (0, 0, false) => self.fail(cx, &mut candidates, failure_scope)?,
             // Fail counters stay unchanged.
             (0, ..) => return self.challenge(cx, &candidates),
             (..) => reject_multiple_matches(cx, &mut candidates),
@@ -60,8 +60,8 @@ impl TokenChecker<'_> {
         }
         for candidate in &candidates {
             let accepted = matches!(candidate.result, CheckResult::Valid { .. });
-            let blamed = valid == 0 && blame.includes(candidate);
-            let change = match (accepted, blamed) {
+            let has_failed = valid == 0 && failure_scope.includes(candidate);
+            let change = match (accepted, has_failed) {
                 (true, _) => TargetUpdate::Accepted { login_succeeded: valid == 1 },
                 (false, true) => TargetUpdate::Failed,
                 (false, false) => TargetUpdate::ResyncOnly,
@@ -72,7 +72,7 @@ impl TokenChecker<'_> {
             && let Some(used) = candidates.iter().find(|one| matches!(one.result, CheckResult::Valid { .. }))
         {
             if cx.view.configuration().policies.has_active(Scope::Enrollment) {
-                rollout::purge(cx, self.login.auth.user, &used.token)?;
+                rollout_tokens::purge(cx, self.login.auth.user, &used.token)?;
             }
             // Clients vary in how they capitalize "true".
             let wants_offline = self.login.options.get("use_offline");
@@ -109,8 +109,8 @@ impl TokenChecker<'_> {
     fn succeed(&self, cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
         let mut verdict = Verdict { accepted: true, ..Verdict::default() };
         for candidate in candidates {
-            if lock::has_failures(&candidate.usage) {
-                lock::clear(Arc::make_mut(&mut candidate.usage));
+            if lockout::has_failures(&candidate.usage) {
+                lockout::clear(Arc::make_mut(&mut candidate.usage));
             }
             if candidate.advance().is_none() {
                 continue;
@@ -120,7 +120,7 @@ impl TokenChecker<'_> {
                 verdict.auth_info = lengths.take();
                 if let Some(answered) = answered {
                     self.close(cx, answered, &candidate.token);
-                    Quota::of_token(&candidate.serial, &candidate.token).record_answer(cx);
+                    Quota::for_token(&candidate.serial, &candidate.token).record_answer(cx);
                 }
             }
             if let Some(changed) = candidate.token.token_type.rules().on_success(&candidate.token) {
@@ -146,8 +146,8 @@ impl TokenChecker<'_> {
     /// it must belong to this login. Otherwise another polling client could mistake the success for its own.
     fn close(&self, cx: &mut Context<'_>, answered: &StoredChallenge, token: &TokenV1) {
         let is_own = self.login.transaction.is_some() || {
-            let all = challenge::of_token(cx, &answered.record.serial, token, None);
-            origin::is_from(cx, &answered.id, self.login.auth)
+            let all = challenge::unexpired_for_token(cx, &answered.record.serial, token, None);
+            origin::is_opened_by(cx, &answered.id, self.login.auth)
                 && all.iter().all(|other| other.id == answered.id || !other.record.open)
         };
         if is_own {
@@ -163,11 +163,11 @@ impl TokenChecker<'_> {
         &self,
         cx: &mut Context<'_>,
         candidates: &mut [CheckedToken],
-        blame: FailureScope,
+        scope: FailureScope,
     ) -> Result<Verdict, Stop> {
-        let blamed = |candidate: &CheckedToken| blame.includes(candidate);
-        let pin_known = blame != FailureScope::All;
-        if !candidates.iter().any(blamed) {
+        let has_failed = |candidate: &CheckedToken| scope.includes(candidate);
+        let pin_matched = scope != FailureScope::All;
+        if !candidates.iter().any(has_failed) {
             if candidates.iter().any(|candidate| is_unconfirmed_push(&candidate.result)) {
                 let token = audit_tokens(cx, candidates, |candidate| is_unconfirmed_push(&candidate.result));
                 cx.note_failure(FailureReason::PushNotConfirmed);
@@ -187,22 +187,22 @@ impl TokenChecker<'_> {
             });
             return Ok(Verdict { token, ..Verdict::default() });
         }
-        let reason = match (pin_known, self.pins.mode()) {
+        let reason = match (pin_matched, self.pins.mode()) {
             (true, _) => FailureReason::WrongOtp,
             (false, OtpPinMode::Password) => FailureReason::WrongPassword,
             (false, _) => FailureReason::WrongPin,
         };
-        let token = audit_tokens(cx, candidates, blamed);
+        let token = audit_tokens(cx, candidates, has_failed);
         cx.note_failure(reason);
         for candidate in candidates {
-            if !blamed(candidate) {
+            if !has_failed(candidate) {
                 continue;
             }
             let token = (&candidate.serial, &*candidate.token);
-            lock::record_failure(cx, self.login.auth.user, token, &mut candidate.usage)?;
+            lockout::record_failure(cx, self.login.auth.user, token, &mut candidate.usage)?;
             let usage = Arc::make_mut(&mut candidate.usage);
-            if pin_known {
-                count(&mut usage.count_auth);
+            if pin_matched {
+                increment(&mut usage.count_auth);
             } else {
                 candidate.limits.count_attempt(usage);
             }
@@ -226,17 +226,17 @@ impl TokenChecker<'_> {
         if challenges.is_empty() {
             return;
         }
-        let wrong = challenge::record_wrong_answer(cx, &challenges);
+        let wrong_answers = challenge::record_wrong_answer(cx, &challenges);
         let settings = &self.configuration.settings;
         match &mut candidate.target {
             None => {
-                if let Some(changed) = rules.on_wrong_answer(&candidate.token, settings, wrong) {
+                if let Some(changed) = rules.on_wrong_answer(&candidate.token, settings, wrong_answers) {
                     candidate.token = Arc::new(changed);
                     cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
                 }
             }
             Some(target) => {
-                if let Some(changed) = rules.on_wrong_answer(&target.token, settings, wrong) {
+                if let Some(changed) = rules.on_wrong_answer(&target.token, settings, wrong_answers) {
                     cx.view.put_token(&target.serial, changed);
                 }
             }

@@ -13,7 +13,7 @@ impl TokenChecker<'_> {
             return Ok(());
         }
         self.may_query_upstream = true;
-        let mut open = Vec::new();
+        let mut queries = Vec::new();
         for candidate in std::mem::take(&mut self.candidates) {
             if !matches!(candidate.result, CheckResult::Deferred) || self.has_valid() {
                 self.candidates.push(candidate);
@@ -21,13 +21,13 @@ impl TokenChecker<'_> {
             }
             match self.check_token(cx, &candidate.serial) {
                 Err(Stop::Ask(question)) => {
-                    open.push(question);
+                    queries.push(question);
                     self.candidates.push(candidate);
                 }
                 result => result?,
             }
         }
-        if self.has_valid() { Ok(()) } else { cx.ask_all(open) }
+        if self.has_valid() { Ok(()) } else { cx.ask_all(queries) }
     }
 
     fn has_valid(&self) -> bool {

@@ -11,10 +11,10 @@ use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::validate::{UsedToken, Verdict, accept_with_detail};
 use crate::decide::login::without_pin;
-use crate::decide::messages::notice::link_email;
+use crate::decide::messages::notifications::link_email;
 use crate::decide::messages::outbox::{DeliveryMode, PreparedMessage, enqueue};
-use crate::decide::policies::{PolicyTarget, is_on};
-use crate::decide::stored::quota::{Quota, QuotaKind};
+use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::stored::sessions;
 use crate::decide::tokens::enroll::EnrolledToken;
 use crate::decide::tokens::invite::create_link;
@@ -62,7 +62,7 @@ pub(super) fn begin(
         let code = otpauth_url.map(|url| ("enrollment_url", Attribute::Seed(url)));
         return issue_challenge(cx, auth, serial, message, options.chain(code).collect());
     }
-    Quota::of_owner(&user.owner).consume(cx, QuotaKind::Message)?;
+    Quota::for_owner(&user.owner).consume(cx, QuotaKind::Message)?;
     let link = create_link(cx, user, serial.clone(), LINK_HOURS)?.link;
     let verdict = issue_challenge(cx, auth, serial.clone(), LINK_SENT_PROMPT, Vec::new())?;
     for challenged in verdict.challenges() {
@@ -79,7 +79,7 @@ pub(super) fn begin(
 /// Returns the token whose link is still valid, so that retries by RADIUS clients or users send no second email.
 fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
     let pending = pending_token(cx, user)?;
-    let links = sessions::of_owner(cx, &user.owner);
+    let links = sessions::list_by_owner(cx, &user.owner);
     Ok(pending.filter(|serial| links.iter().any(|(_, link)| link.setting_up.as_ref() == Some(serial))))
 }
 

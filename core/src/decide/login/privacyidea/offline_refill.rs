@@ -8,13 +8,13 @@ use sha2::{Digest as _, Sha256};
 
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::directory::account;
+use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::offline::is_allowed;
 use crate::decide::login::validate::UsedToken;
 use crate::decide::login::without_pin::is_usable_by;
 use crate::decide::pin::Split;
-use crate::decide::policies::{PolicyTarget, resolve_owner};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1};
@@ -98,7 +98,7 @@ impl Request for Refill {
             None => return Ok(None),
         };
         (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
-        if !account::allows(cx, &owner)? {
+        if !account_status::allows(cx, &owner)? {
             return Ok(None);
         }
         if !is_usable_by(cx, &owner, serial) || !is_allowed(cx, PolicyTarget::user(&owner), &token)? {
@@ -128,8 +128,8 @@ impl Refill {
 
 /// Returns a passkey's refill token. It only confirms that the passkey is valid, so all clients can share it.
 fn passkey_credentials(token: &TokenV1) -> OfflineCredentials {
-    let mark = refill_hash(token, 0, token.credential_id().unwrap_or_default());
-    OfflineCredentials { refill_token: SecretText::new(mark), ..OfflineCredentials::default() }
+    let hash = refill_hash(token, 0, token.credential_id().unwrap_or_default());
+    OfflineCredentials { refill_token: SecretText::new(hash), ..OfflineCredentials::default() }
 }
 
 /// Hashes a refill token so that a new owner, a new PIN or an online login invalidates it.
@@ -139,8 +139,8 @@ fn refill_hash(token: &TokenV1, counter: u64, refill_token: &str) -> String {
         Pin::Hashed(hash) => &hash.salt,
         Pin::Reversible(sealed) => &sealed.nonce,
     };
-    let bound = json!([token.owner, pin, counter]).to_string();
-    HEXLOWER.encode(&Sha256::new().chain_update(bound).chain_update(refill_token).finalize())
+    let context = json!([token.owner, pin, counter]).to_string();
+    HEXLOWER.encode(&Sha256::new().chain_update(context).chain_update(refill_token).finalize())
 }
 
 fn split<'t>(cx: &mut Context<'_>, token: &TokenV1, submitted: &'t str) -> Split<'t> {

@@ -3,9 +3,9 @@
 use std::ops::ControlFlow::{Break, Continue};
 
 use crate::context::Context;
-use crate::pattern::matches_pattern;
 use crate::record::{IndexKey, OwnerHead};
 use crate::user::{Owner, Serial};
+use crate::wildcard::matches_pattern;
 
 /// Maximum number of tokens to scan for a wildcard before rejecting the request. It is unauthenticated and could
 /// otherwise tie up the node.
@@ -13,7 +13,7 @@ const WILDCARD_SCAN_MAX: usize = 50_000;
 
 /// Returns the tokens that match a serial. A wildcard matches nothing unless all matches have the same owner; otherwise
 /// one guess could be tried against every token.
-pub(super) fn by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
+pub(super) fn find_by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
     if !pattern.contains('*') {
         let serial = Serial::from(pattern);
         return if cx.view.token(&serial).is_some() { vec![serial] } else { Vec::new() };

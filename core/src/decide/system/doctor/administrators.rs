@@ -34,7 +34,7 @@ impl Directory for OwnResolverOnly {
 }
 
 /// Checks every user in the admin realm, since all of them can sign in.
-pub(super) fn without_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
+pub(super) fn check_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
     let Some(realm) = configuration.realms.get(&RealmName::from(ADMIN_REALM)) else { return Ok(Vec::new()) };
     let mut findings = Vec::new();

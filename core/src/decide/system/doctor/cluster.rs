@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::finding::{Certificate, Finding};
-use crate::policy::forward::host_and_port;
+use crate::policy::forward_server::host_and_port;
 use crate::time::UnixMillis;
 
 /// Certificates that expire within this many days are reported.
@@ -84,18 +84,18 @@ fn is_loopback(address: &str) -> bool {
 
 /// Groups certificates by kind and expiry date, because nodes share the CA and often other certificates too.
 fn expiring_certificates(cluster: &ClusterFacts) -> impl Iterator<Item = Finding> {
-    let mut users: BTreeMap<(Certificate, UnixMillis), Vec<u64>> = BTreeMap::new();
+    let mut groups: BTreeMap<(Certificate, UnixMillis), Vec<u64>> = BTreeMap::new();
     for member in &cluster.nodes {
         let CertificateExpiry { ca, node, https } = member.certificates;
         for (certificate, end) in
             [(Certificate::Ca, ca), (Certificate::Node, node), (Certificate::Https, https)]
         {
             if let Some(end) = end {
-                users.entry((certificate, end)).or_default().push(member.id);
+                groups.entry((certificate, end)).or_default().push(member.id);
             }
         }
     }
-    users.into_iter().filter_map(|((certificate, expires_at), nodes)| {
+    groups.into_iter().filter_map(|((certificate, expires_at), nodes)| {
         let seconds = i128::from(expires_at.seconds()) - i128::from(cluster.now.seconds());
         let days_left = i64::try_from(seconds.div_euclid(DAY_SECONDS.into())).ok()?;
         let finding = Finding::CertificateExpiry { certificate, nodes, expires_at, days_left };

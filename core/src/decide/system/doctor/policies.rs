@@ -12,7 +12,7 @@ use crate::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
 /// The `autoenrollment` values that select a token type.
-const AUTOENROLLED: [&str; 5] = ["*", "sms", "email", "totp", "fido2"];
+const AUTOENROLL_TYPES: [&str; 5] = ["*", "sms", "email", "totp", "fido2"];
 /// The permissions to enroll a static password token.
 const STATIC_RIGHTS: [&str; 2] = ["enrollPW", "enrollSPASS"];
 
@@ -101,7 +101,7 @@ fn login_risks(policy: &Policy, items: &ActionMap) -> Vec<RiskyActions<'static>>
         }
     }
     let types = value(policy, &enrollment::AUTOENROLLMENT);
-    if types.is_some_and(|types| words(&types).any(|word| AUTOENROLLED.contains(&word))) {
+    if types.is_some_and(|types| words(&types).any(|word| AUTOENROLL_TYPES.contains(&word))) {
         risks.push((PolicyRisk::Autoenrollment, vec![enrollment::AUTOENROLLMENT.name]));
     }
     if value(policy, &enrollment::PARTITION).is_some() {
@@ -189,6 +189,6 @@ pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Config
     ]
     .into_iter()
     .filter(|(_, is_on, _)| !is_on)
-    .map(|(setting, _, matters)| Finding::SafeDefaultOff { setting, is_relevant: matters })
+    .map(|(setting, _, relevant)| Finding::SafeDefaultOff { setting, is_relevant: relevant })
     .collect()
 }

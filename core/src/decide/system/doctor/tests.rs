@@ -13,13 +13,13 @@ use crate::test_state::TestState;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
-const SWITCHES: [&str; 3] =
+const SECURE_DEFAULTS: [&str; 3] =
     [security::USERSERVICE_FACTOR, security::PASSKEY_ORIGINS, security::ADMIN_TOKEN_PIN];
 
 /// Returns a state with the secure defaults, the policy `admin_mfa`, and `root` owning the token `ROOT`.
 fn hardened() -> TestState {
     let mut state = with_admins();
-    for key in SWITCHES {
+    for key in SECURE_DEFAULTS {
         state.set(key, "True");
     }
     add_policy(&mut state, "admin_mfa", "authentication", "mfa_login", ADMIN_REALM);
@@ -156,7 +156,7 @@ fn settings_that_accept_any_password_are_serious() {
 
 #[test]
 fn a_missing_safe_default_is_serious_where_a_policy_needs_it() {
-    let [userservice, passkeys, pin] = SWITCHES;
+    let [userservice, passkeys, pin] = SECURE_DEFAULTS;
     for (key, [scope, action, realm], expected) in [
         (userservice, ["selfservice", "history", "corp"], "userservice_factor_off!"),
         (userservice, ["enrollment", "maxtoken=2", "*"], "userservice_factor_off"),

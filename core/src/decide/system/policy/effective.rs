@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, identify};
-use crate::decide::policies::{PolicyTarget, subject};
+use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::action_syntax::RawValue;
@@ -42,8 +42,13 @@ impl Request for GetEffectiveRules {
         let subject = subject(cx, PolicyTarget::user(&user))?;
         let mut rules = Vec::new();
         for scope in SCOPES {
-            let all =
-                Lookup { scope, action: None, set_only: false, selection: Precedence::Lazy, complete: false };
+            let all = Lookup {
+                scope,
+                action: None,
+                set_only: false,
+                selection: Precedence::Lazy,
+                all_conditions: false,
+            };
             let mut action_names: BTreeSet<Box<str>> = BTreeSet::new();
             for found in configuration.policies.select(&all, &subject, cx)? {
                 if let Ok(items) = found.policy.items() {

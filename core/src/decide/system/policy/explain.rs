@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
+use super::query::{SubjectUser, identity};
 use super::rename_legacy_actions;
-use super::show::{SubjectUser, identity};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify, non_empty};
-use crate::decide::policies::{local_time, parse_client};
+use crate::decide::policy_lookup::{local_time, parse_client};
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::{SystemRight, WRITE};

@@ -7,13 +7,13 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::explain::{PolicyExplanation, explain_action};
-use super::validation::{PolicyFieldError, validate_policy};
-use super::writers::{PolicyWriters, writers};
+use super::field_errors::{PolicyFieldError, validate_policy};
+use super::write_access::{PolicyWriters, writers};
 use super::{SetPolicy, seal};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify};
-use crate::decide::policies::local_time;
+use crate::decide::policy_lookup::local_time;
 use crate::decision::Stop;
 use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
@@ -244,8 +244,8 @@ fn value(
         Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
     };
     Ok(found.iter().find_map(|found| {
-        let written = found.policy.items().ok()?.get(action).cloned();
-        written.or_else(|| is_permission_scope.then_some(RawValue::On))
+        let explicit_value = found.policy.items().ok()?.get(action).cloned();
+        explicit_value.or_else(|| is_permission_scope.then_some(RawValue::On))
     }))
 }
 
@@ -276,16 +276,16 @@ fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
         }
         ControlFlow::Continue(())
     });
-    let extent = policy.user().map_or(UserCoverage::Unknown, |users| users.coverage());
-    let always = |text: &str| text.split(['*', ' ', ';']).all(str::is_empty);
-    let is_unconditional = always(&policy.fields.client) && always(&policy.fields.time);
+    let coverage = policy.user().map_or(UserCoverage::Unknown, |users| users.coverage());
+    let is_wildcard = |text: &str| text.split(['*', ' ', ';']).all(str::is_empty);
+    let is_unconditional = is_wildcard(&policy.fields.client) && is_wildcard(&policy.fields.time);
     PolicyImpact {
-        owners: match extent {
+        owners: match coverage {
             // The same login may exist in every resolver.
             UserCoverage::Logins(logins) => owners.len().min(logins.saturating_mul(resolvers.len())),
             UserCoverage::AllUsers | UserCoverage::Unknown => owners.len(),
         },
-        applies_to_all: extent == UserCoverage::AllUsers && is_unconditional,
+        applies_to_all: coverage == UserCoverage::AllUsers && is_unconditional,
         affects_tokenless_users: affects_tokenless_users(policy),
     }
 }

@@ -8,7 +8,7 @@ use crate::decide::rights::require_system;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{ProviderTest, Question};
 use crate::message::ProviderRef;
-use crate::message::text::{CallText, Content, MailText, MessageBody, SmsText};
+use crate::message::template::{CallText, Content, MailText, MessageBody, SmsText};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::Channel;
 use crate::sealed_fields::provider_context;

@@ -128,7 +128,7 @@ mod tests {
     const MAIL: &str = "linotp.provider.emailprovider.SMTPEmailProvider";
 
     /// Returns a state with the default provider classes.
-    fn installed() -> TestState {
+    fn default_state() -> TestState {
         let mut state = TestState::new();
         state.set("SMSProvider", HTTP);
         state.set("EmailProvider", MAIL);
@@ -161,7 +161,7 @@ mod tests {
         for (channel, key, class) in
             [(Channel::Sms, "SMSProviderConfig", HTTP), (Channel::Email, "linotp.EmailProviderConfig", MAIL)]
         {
-            let mut state = installed();
+            let mut state = default_state();
             assert_eq!(provider(&mut state, channel), None);
             let reply = set(&mut state, &[(key, r#"{"PASSWORD":"hunter2"}"#)]);
             assert_eq!(reply, Ok(vec![format!("setConfig {key}:XXXXXXXX")]));
@@ -194,7 +194,7 @@ mod tests {
         let orders: [&[&[(&str, &str)]]; 4] =
             [&[&[class], &[config]], &[&[config], &[class]], &[&[class, config]], &[&[prefixed, config]]];
         for order in orders {
-            let mut state = installed();
+            let mut state = default_state();
             for entries in order {
                 set(&mut state, entries).unwrap();
             }
@@ -210,7 +210,7 @@ mod tests {
 
     #[test]
     fn set_provider_and_legacy_keys_share_one_provider() {
-        let mut state = installed();
+        let mut state = default_state();
         let request = SetProvider {
             params: ProviderParams { managed: Some("guarded".into()), ..provider_params(Channel::Sms) },
             class: Some("RestSMSProvider".into()),
@@ -229,7 +229,7 @@ mod tests {
 
     #[test]
     fn rejects_invalid_definition() {
-        let mut state = installed();
+        let mut state = default_state();
         for entry in [("SMSProvider", "os.system"), ("SMSProviderConfig", "hunter2"), ("EmailProvider", HTTP)]
         {
             let refusal = set(&mut state, &[entry]).unwrap_err();

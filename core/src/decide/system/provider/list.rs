@@ -25,7 +25,7 @@ pub struct ListedProvider {
 pub struct ProviderUsage {
     pub policy: PolicyName,
     /// The provider that is tried before this one.
-    pub after: Option<ProviderName>,
+    pub predecessor: Option<ProviderName>,
 }
 
 impl Request for ListProviders {
@@ -40,12 +40,12 @@ impl Request for ListProviders {
             let view = ProviderView { is_default, ..view(cx, *channel, name, provider)? };
             let (mut used_by, mut first) = (Vec::new(), usize::MAX);
             for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
-                let named = providers_in_policy(policy, *channel);
-                let Some(index) = named.iter().position(|other| *other == name.as_str()) else { continue };
-                let after = index.checked_sub(1).and_then(|before| named.get(before).copied());
+                let chain = providers_in_policy(policy, *channel);
+                let Some(index) = chain.iter().position(|other| *other == name.as_str()) else { continue };
+                let after = index.checked_sub(1).and_then(|before| chain.get(before).copied());
                 used_by.push(ProviderUsage {
                     policy: policy.name.clone(),
-                    after: after.map(ProviderName::from),
+                    predecessor: after.map(ProviderName::from),
                 });
                 first = first.min(index);
             }
@@ -89,7 +89,7 @@ mod tests {
         assert_eq!(defaults, [true, false, false, false, true]);
         let usage = |after: Option<&str>| ProviderUsage {
             policy: "texts".into(),
-            after: after.map(ProviderName::from),
+            predecessor: after.map(ProviderName::from),
         };
         let used_by: Vec<&[ProviderUsage]> =
             listed.iter().map(|provider| provider.used_by.as_slice()).collect();

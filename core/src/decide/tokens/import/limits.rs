@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::context::Context;
-use crate::decide::policies::value;
+use crate::decide::policy_lookup::value;
 use crate::decide::tokens::enrollment_policies::{
-    EnrollmentScope, active_tokens, check_owner_counts, realm_full_error,
+    EnrollmentScope, check_owner_counts, count_active_tokens, realm_full_error,
 };
 use crate::decision::Stop;
 use crate::policy::Scope;
@@ -32,7 +32,7 @@ impl AddedTokens {
     }
 
     #[must_use]
-    pub fn active_in(&self, realm: &RealmName) -> usize {
+    pub fn active_count(&self, realm: &RealmName) -> usize {
         self.active.get(realm).copied().unwrap_or_default()
     }
 }
@@ -42,20 +42,20 @@ pub(super) struct IncomingToken<'t> {
     pub(super) token_type: TokenType,
     pub(super) policy_scope: &'t EnrollmentScope,
     pub(super) owner: Option<&'t Owner>,
-    pub(super) active_in: Option<&'t RealmName>,
+    pub(super) active_realm: Option<&'t RealmName>,
 }
 
 /// The tokens of an owner, including those added by the batch.
 #[derive(Default)]
 struct OwnerTokens {
     serials: BTreeSet<Serial>,
-    of_type: BTreeMap<TokenType, usize>,
+    type_counts: BTreeMap<TokenType, usize>,
 }
 
 impl OwnerTokens {
     fn add(&mut self, serial: Serial, token_type: TokenType) {
         if self.serials.insert(serial) {
-            *self.of_type.entry(token_type).or_default() += 1;
+            *self.type_counts.entry(token_type).or_default() += 1;
         }
     }
 }
@@ -83,7 +83,7 @@ impl<'a> Limits<'a> {
         if !self.has_policies {
             return Ok(());
         }
-        if let Some(realm) = incoming.active_in {
+        if let Some(realm) = incoming.active_realm {
             self.check_realm(cx, incoming.policy_scope, realm)?;
         }
         if let Some(owner) = incoming.owner {
@@ -93,7 +93,7 @@ impl<'a> Limits<'a> {
             let owned = self.owned.entry(owner.clone()).or_default();
             owned.add(incoming.serial.clone(), incoming.token_type);
         }
-        if let Some(realm) = incoming.active_in {
+        if let Some(realm) = incoming.active_realm {
             *self.added.active.entry(realm.clone()).or_default() += 1;
         }
         Ok(())
@@ -109,12 +109,13 @@ impl<'a> Limits<'a> {
         let existing = match self.existing.get(realm) {
             Some(existing) => *existing,
             None => {
-                let existing = active_tokens(cx, realm, &BTreeSet::new()) + self.before.active_in(realm);
+                let existing =
+                    count_active_tokens(cx, realm, &BTreeSet::new()) + self.before.active_count(realm);
                 self.existing.insert(realm.clone(), existing);
                 existing
             }
         };
-        let count = existing + self.added.active_in(realm) + 1;
+        let count = existing + self.added.active_count(realm) + 1;
         let is_full = i64::try_from(count).unwrap_or(i64::MAX) > max;
         if is_full { Err(realm_full_error(realm, max).into()) } else { Ok(()) }
     }
@@ -140,12 +141,12 @@ impl<'a> Limits<'a> {
         }
         let Some(owned) = self.owned.get(owner) else { return Ok(()) };
         let extra = usize::from(!owned.serials.contains(incoming.serial));
-        let of_type = owned.of_type.get(&incoming.token_type).copied().unwrap_or_default();
+        let type_count = owned.type_counts.get(&incoming.token_type).copied().unwrap_or_default();
         check_owner_counts(
             cx,
             incoming.policy_scope,
             owned.serials.len() + extra,
-            [(incoming.token_type, of_type + extra)],
+            [(incoming.token_type, type_count + extra)],
         )
     }
 

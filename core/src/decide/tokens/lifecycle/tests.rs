@@ -1,6 +1,6 @@
 use super::*;
 use crate::decide::fixtures::{add_challenge, exists, four_tokens, owner_of, selection, token_exists};
-use crate::decide::rights::selection::NoMatch;
+use crate::decide::rights::token_selection::NoMatch;
 use crate::record::Key;
 use crate::test_state::TestState;
 use crate::user::{RealmName, TransactionId};
@@ -199,7 +199,7 @@ fn device_pins_are_refused_by_types_without_one() {
     let mut state = state();
     let set = |serial: Option<&str>, pin: Option<&str>| SetPin {
         serial: serial.map(Into::into),
-        pins: pin.map(|pin| CardPins::of_user(pin.into())).unwrap_or_default(),
+        pins: pin.map(|pin| CardPins::from_user_pin(pin.into())).unwrap_or_default(),
     };
     let table = [
         (set(None, Some("1")), Refusal::MissingParameter("serial")),

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::stored_token;
 use crate::context::Context;
-use crate::decide::admins::sign_out::sign_out;
-use crate::decide::stored::sessions::{live, of_owner};
+use crate::decide::admins::end_all_sessions::sign_out;
+use crate::decide::stored::sessions::{get_unexpired, list_by_owner};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
 use crate::record::{IndexKey, Key, Record, SessionStage, SessionV1, TokenV1};
@@ -14,10 +14,10 @@ use crate::user::{Owner, Serial};
 
 /// Maximum number of users for whom having no sessions is recorded as a precondition. More would not fit in a log entry
 /// together with their tokens.
-const RECORDED_MAX: usize = 4000;
+const PRECONDITIONS_MAX: usize = 4000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Links {
+pub(super) enum LinkScope {
     /// Links created in a user session, possibly by an attacker. Helpdesk links are kept, as one may replace the lost
     /// token.
     UserCreated,
@@ -35,13 +35,15 @@ pub struct SignOutSummary {
 }
 
 /// Ends all sessions of these users, except the session that makes the request.
-pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: Links) -> SignOutSummary {
+pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScope) -> SignOutSummary {
     let mut ended = SignOutSummary { administrator: sign_out(cx, users), ..SignOutSummary::default() };
     let own_session = cx.session.clone();
-    let own_token =
-        own_session.as_ref().and_then(|key| live(cx, key)).and_then(|session| session.setting_up.clone());
+    let own_token = own_session
+        .as_ref()
+        .and_then(|key| get_unexpired(cx, key))
+        .and_then(|session| session.setting_up.clone());
     for owner in users {
-        for (key, session) in sessions_of(cx, owner, users.len() <= RECORDED_MAX) {
+        for (key, session) in sessions_of(cx, owner, users.len() <= PRECONDITIONS_MAX) {
             let is_link = session.stage == SessionStage::Invited;
             let is_kept = |serial: &Serial| {
                 own_token.as_ref() == Some(serial)
@@ -52,7 +54,7 @@ pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: Links) -
             };
             if own_session.as_ref() == Some(&key)
                 || (is_link
-                    && links == Links::UserCreated
+                    && links == LinkScope::UserCreated
                     && session.setting_up.as_ref().is_some_and(is_kept))
             {
                 continue;
@@ -73,7 +75,7 @@ pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: Links) -
 
 fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(Key, Arc<SessionV1>)> {
     let has_sessions = || cx.view.unrecorded().index_len(&IndexKey::SessionsOfOwner(owner.clone())) > 0;
-    if is_recorded || has_sessions() { of_owner(cx, owner) } else { Vec::new() }
+    if is_recorded || has_sessions() { list_by_owner(cx, owner) } else { Vec::new() }
 }
 
 /// Removes the pending tokens that the user started. An attacker may know their seeds, and enabling all of the user's
@@ -98,7 +100,7 @@ fn discard_own_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&
 /// Revokes the links to a pending token and detaches it from the sessions that are setting it up.
 pub(super) fn withdraw_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let Some(owner) = &token.owner else { return };
-    for (key, session) in of_owner(cx, owner) {
+    for (key, session) in list_by_owner(cx, owner) {
         if session.setting_up.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key) {
             continue;
         }

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 pub use super::sessions::SignOutSummary;
-use super::sessions::{Links, end};
-use super::{forget_cached_logins, identities};
+use super::sessions::{LinkScope, end};
+use super::{forget_cached_logins, user_aliases};
 use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, queue_key};
 use crate::decide::rights::require_user;
@@ -45,7 +45,7 @@ impl Request for EndSessions {
             let text = "the sessions of administrators can be ended once all nodes run this version";
             return Err(Refusal::Other(text.to_owned()).into());
         }
-        let ended = end_all(cx, &user, Links::UserCreated)?;
+        let ended = end_all(cx, &user, LinkScope::UserCreated)?;
         cx.audit.success = true;
         Ok(ended)
     }
@@ -53,14 +53,14 @@ impl Request for EndSessions {
 
 /// Ends the sessions, links and pending enrollments of a user whose tokens were all disabled or removed.
 pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
-    let SignOutSummary { sessions, links, administrator } = end_all(cx, user, Links::All)?;
+    let SignOutSummary { sessions, links, administrator } = end_all(cx, user, LinkScope::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;
     discard(cx, user, &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login])
 }
 
-fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: Links) -> Result<SignOutSummary, Stop> {
+fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: LinkScope) -> Result<SignOutSummary, Stop> {
     let owners: BTreeSet<Owner> = user.owners().cloned().collect();
-    let owners = identities::with_aliases(cx, owners)?;
+    let owners = user_aliases::add_aliases(cx, owners)?;
     let keys = owners.iter().flat_map(|owner| cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
     let serials =
         keys.filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None }).collect();

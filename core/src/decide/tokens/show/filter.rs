@@ -8,10 +8,10 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
 use crate::decision::{Refusal, Stop};
-use crate::pattern::matches_ignore_case;
 use crate::record::{OwnerHead, RawStr, TokenHead, TokenType};
 use crate::user::{RealmName, ResolverSpec, Serial};
 use crate::user_input::composed;
+use crate::wildcard::matches_ignore_case;
 
 /// Shown as the login of an owner who no longer exists; also a value of the owner filter.
 pub(crate) const NO_USER_INFO: &str = "/:no user info:/";

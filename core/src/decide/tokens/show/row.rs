@@ -3,20 +3,20 @@
 use std::sync::Arc;
 
 use super::filter::NO_USER_INFO;
-use super::group::TokenGroup;
 use super::owner_names::{OwnerIds, OwnerInfo, OwnerNames};
+use super::status::TokenGroup;
+use crate::ascii_json::quoted;
 use crate::context::Context;
-use crate::decide::usage::lock;
-use crate::decide::usage::lock::Lock;
+use crate::decide::usage::lockout;
+use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
 use crate::facts::SerialPage;
-use crate::json::quoted;
 use crate::record::{InfoValue, Key, Record, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::resolver_name::resolver_id;
 use crate::state::Slot;
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, Serial};
-use crate::validity::parse_validity;
+use crate::validity_date::parse_validity;
 
 /// A token as administrators see it. Never carries a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,7 +85,7 @@ impl InfoView {
     pub fn new(token: &TokenV1, usage: &UsageV1) -> Self {
         let mut info = token.info.clone();
         crate::token::mask_server(&mut info);
-        let usage_info = usage.info.iter().filter(|(key, _)| !lock::is_state_key(key));
+        let usage_info = usage.info.iter().filter(|(key, _)| !lockout::is_state_key(key));
         info.extend(usage_info.map(|(key, value)| (key.clone(), value.clone())));
         let mut number = |key: &str, value: Option<u64>| {
             if let Some(value) = value {
@@ -118,11 +118,11 @@ impl InfoView {
     /// Returns the JSON object, with the validity period in ISO 8601 without zone (`tokeninfo_format=json`).
     #[must_use]
     pub fn object(&self) -> serde_json::Map<String, serde_json::Value> {
-        self.0.iter().map(|(key, value)| (key.to_string(), structured(key, value))).collect()
+        self.0.iter().map(|(key, value)| (key.to_string(), to_json_value(key, value))).collect()
     }
 }
 
-fn structured(key: &str, value: &InfoValue) -> serde_json::Value {
+fn to_json_value(key: &str, value: &InfoValue) -> serde_json::Value {
     match value {
         InfoValue::Text(text) if matches!(key, "validity_period_start" | "validity_period_end") => {
             iso_date(text).unwrap_or_else(|| text.to_string()).into()
@@ -206,7 +206,7 @@ pub(super) fn row(
         owner: token.owner.clone(),
         digits: token.digits,
         fail_count_max: token.fail_count_max,
-        fail_count: lock::effective_fail_count(token.fail_count_max, &usage, cx.facts.now),
+        fail_count: lockout::effective_fail_count(token.fail_count_max, &usage, cx.facts.now),
         locked_until: Lock::of(token.fail_count_max, &usage, cx.facts.now).end(),
         next_counter: usage.next_counter,
         count_window: token.count_window,

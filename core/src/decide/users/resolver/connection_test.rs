@@ -45,7 +45,7 @@ impl Request for TestResolver {
         let Some(resolver) = configuration.sources.get(&spec).cloned() else {
             return Err(Refusal::Other(format!("there is no resolver {name}")).into());
         };
-        let outcome = cx.ask(Question::TestResolver { resolver })?.tested()?;
+        let outcome = cx.ask(Question::TestResolver { resolver })?.resolver_test()?;
         cx.audit.success = outcome.is_ok();
         if let Err(problem) = &outcome {
             cx.note(&problem.message);

@@ -50,7 +50,7 @@ pub(super) fn changes_tls<'a>(old: &ResolverV1, new: impl Fn(&str) -> &'a str) -
 }
 
 /// Returns the parameter that names the account for a secret. Without an account there is no secret.
-fn account(kind: ResolverKind) -> &'static str {
+fn account_parameter(kind: ResolverKind) -> &'static str {
     by_role(fields(kind), Role::Account).map_or("", |field| field.key)
 }
 
@@ -95,10 +95,12 @@ impl ParameterReader<'_> {
                     None => continue,
                 },
                 (Secret, _) => Parameter::Secret(self.secret(name, random)?),
-                (_, Required) => plain(name, value_type, super::required(sent, name)?)?,
-                (_, MayBeEmpty) => plain(name, value_type, sent.ok_or(Refusal::MissingParameter(name))?)?,
+                (_, Required) => parse_plain(name, value_type, super::required(sent, name)?)?,
+                (_, MayBeEmpty) => {
+                    parse_plain(name, value_type, sent.ok_or(Refusal::MissingParameter(name))?)?
+                }
                 (_, Optional(fallback)) => {
-                    plain(name, value_type, sent.filter(|text| !text.is_empty()).unwrap_or(fallback))?
+                    parse_plain(name, value_type, sent.filter(|text| !text.is_empty()).unwrap_or(fallback))?
                 }
             };
             parameters.insert(name.into(), value);
@@ -109,7 +111,7 @@ impl ParameterReader<'_> {
     /// Returns the submitted secret, or the stored one if none was submitted and its destination is unchanged.
     fn secret(&self, parameter: &'static str, random: &mut Random) -> Result<Sealed, Stop> {
         let sent = self.sent.get(parameter).map(String::as_str);
-        let stored = self.stored(parameter)?;
+        let stored = self.stored_secret(parameter)?;
         let secret = match (sent, &stored) {
             (Some(text), _) if !text.is_empty() => SecretText::from(text),
             (Some(_), None) => SecretText::from(""),
@@ -117,29 +119,29 @@ impl ParameterReader<'_> {
             (_, Some((_, secret))) if !self.destination_changed() => secret.clone(),
             // The resolver is switching to anonymous access, which needs no secret.
             (Some(_), Some(_))
-                if self.sent.get(account(self.kind)).is_none_or(|name| name.trim().is_empty()) =>
+                if self.sent.get(account_parameter(self.kind)).is_none_or(|name| name.trim().is_empty()) =>
             {
                 SecretText::from("")
             }
             (Some(_) | None, _) => return Err(Refusal::MissingParameter(parameter).into()),
         };
-        self.sealed(parameter, &secret, stored.as_ref(), random)
+        self.seal_if_changed(parameter, &secret, stored.as_ref(), random)
     }
 
     /// Reads an optional secret. If omitted, the stored one is kept unless its destination changed. An empty value
     /// removes it.
     fn optional_secret(&self, parameter: &str, random: &mut Random) -> Result<Option<Sealed>, Stop> {
-        let stored = self.stored(parameter)?;
+        let stored = self.stored_secret(parameter)?;
         let secret = match (self.sent.get(parameter), &stored) {
             (Some(text), _) if text.is_empty() => return Ok(None),
             (Some(text), _) => SecretText::from(text.as_str()),
             (None, Some((_, secret))) if !self.destination_changed() => secret.clone(),
             (None, _) => return Ok(None),
         };
-        self.sealed(parameter, &secret, stored.as_ref(), random).map(Some)
+        self.seal_if_changed(parameter, &secret, stored.as_ref(), random).map(Some)
     }
 
-    fn sealed(
+    fn seal_if_changed(
         &self,
         parameter: &str,
         secret: &SecretText,
@@ -157,7 +159,7 @@ impl ParameterReader<'_> {
         Ok(self.keyring.seal(Purpose::Resolver, &identity, secret.expose().as_bytes(), random.bytes())?)
     }
 
-    fn stored(&self, parameter: &str) -> Result<Option<(&Sealed, SecretText)>, Stop> {
+    fn stored_secret(&self, parameter: &str) -> Result<Option<(&Sealed, SecretText)>, Stop> {
         let Some(previous) = self.previous else { return Ok(None) };
         let Some(Parameter::Secret(sealed)) = previous.definition.parameters.get(parameter) else {
             return Ok(None);
@@ -178,7 +180,7 @@ impl ParameterReader<'_> {
     }
 }
 
-pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Parameter, Refusal> {
+pub(super) fn parse_plain(name: &str, value_type: FieldType, text: &str) -> Result<Parameter, Refusal> {
     let invalid = |problem: &str| Refusal::invalid(name, problem);
     if text.len() > TEXT_MAX {
         return Err(invalid("must not exceed 64 KiB"));
@@ -197,7 +199,7 @@ pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Par
 }
 
 /// Returns the parameters of a renamed managed resolver, with its secrets re-encrypted for the new name.
-pub(super) fn renamed(
+pub(super) fn reseal_for_rename(
     reader: &ParameterReader<'_>,
     previous: PreviousResolver<'_>,
     random: &mut Random,
@@ -249,7 +251,8 @@ mod tests {
         let reader =
             ParameterReader { name, kind, sent: &BTreeMap::new(), previous: None, keyring: &state.keyring };
         let new =
-            renamed(&reader, PreviousResolver { name, definition }, &mut Random::new(&[1; 32])).unwrap();
+            reseal_for_rename(&reader, PreviousResolver { name, definition }, &mut Random::new(&[1; 32]))
+                .unwrap();
         let (Parameter::Secret(a), Parameter::Secret(b)) = (&new["a"], &new["b"]) else { panic!("{new:?}") };
         assert_ne!(a.nonce, b.nonce);
     }

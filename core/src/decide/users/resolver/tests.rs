@@ -26,7 +26,7 @@ fn set(name: &str, previous: &str, file: &str) -> SetResolver {
     }
 }
 
-fn data(state: &mut TestState, name: &str) -> Option<ResolverView> {
+fn get_view(state: &mut TestState, name: &str) -> Option<ResolverView> {
     state.run(&GetResolver { resolver: Some(name.to_owned()) }).unwrap()
 }
 
@@ -44,7 +44,7 @@ fn a_passwd_resolver_is_created_updated_and_shown() {
     let mut state = TestState::with_users();
     assert_eq!(state.run(&set("pwres", "", "/etc/otp-users")), Ok(()));
     assert_eq!(state.run(&set("pwres", "pwres", "/etc/other")), Ok(()));
-    let view = data(&mut state, "pwres").unwrap();
+    let view = get_view(&mut state, "pwres").unwrap();
     let expected = ResolverView {
         name: "pwres".into(),
         kind: "passwdresolver",
@@ -57,7 +57,7 @@ fn a_passwd_resolver_is_created_updated_and_shown() {
     };
     assert_eq!(view, expected);
     assert_eq!(state.run(&GetResolvers).unwrap().len(), 3);
-    assert_eq!(data(&mut state, "unknown"), None);
+    assert_eq!(get_view(&mut state, "unknown"), None);
     let empty = GetResolver { resolver: Some(String::new()) };
     assert!(matches!(state.run(&empty), Err(Refusal::Other(_))));
     assert_eq!(state.run(&GetResolver::default()), Err(Refusal::MissingParameter("resolver")));
@@ -103,7 +103,7 @@ fn stored_file_content_is_kept_until_the_file_name_changes() {
         Some(Slot { record: Record::Resolver(resolver), .. }) => resolver.parameters.contains_key("content"),
         other => panic!("{other:?}"),
     };
-    let with = |previous: &str, file: &str, content: Option<&str>| {
+    let build_request = |previous: &str, file: &str, content: Option<&str>| {
         let mut request = set("pwres", previous, file);
         request.parameters.extend(content.map(|text| ("content".to_owned(), text.to_owned())));
         request
@@ -115,7 +115,7 @@ fn stored_file_content_is_kept_until_the_file_name_changes() {
         ("pwres", "other", Some("bob:x:1:1:"), true),
         ("pwres", "other", Some(""), false),
     ] {
-        state.run(&with(previous, file, content)).unwrap();
+        state.run(&build_request(previous, file, content)).unwrap();
         assert_eq!(stored(&state), expected, "{previous} {file} {content:?}");
     }
 }
@@ -142,9 +142,9 @@ fn import_replaces_the_users() {
     let expected =
         UserDiff { created: group(&[("1", "alice"), ("2", "bob"), ("3", "carol")]), ..UserDiff::default() };
     assert_eq!(state.run(&import(&first, true)).unwrap(), expected);
-    assert_eq!(data(&mut state, "imported"), None);
+    assert_eq!(get_view(&mut state, "imported"), None);
     assert_eq!(state.run(&import(&first, false)).unwrap(), expected);
-    let view = data(&mut state, "imported").unwrap();
+    let view = get_view(&mut state, "imported").unwrap();
     assert_eq!((view.kind, view.readonly), ("sqlresolver", true));
     assert!(view.data.values().all(String::is_empty), "{view:?}");
 
@@ -224,12 +224,12 @@ fn a_managed_resolver_can_only_be_renamed() {
     let mut state = TestState::with_users();
     let managed = SetResolver { readonly: Some("True".into()), ..set("pwres", "", "/f") };
     state.run(&managed).unwrap();
-    assert!(data(&mut state, "pwres").unwrap().readonly);
+    assert!(get_view(&mut state, "pwres").unwrap().readonly);
     assert!(rejection_message(&mut state, &set("pwres", "pwres", "/g")).contains("only be renamed"));
-    let freed = SetResolver { readonly: Some("false".into()), ..set("pwres", "pwres", "/f") };
-    assert!(rejection_message(&mut state, &freed).contains("only be renamed"));
+    let unmanaged = SetResolver { readonly: Some("false".into()), ..set("pwres", "pwres", "/f") };
+    assert!(rejection_message(&mut state, &unmanaged).contains("only be renamed"));
     assert_eq!(state.run(&set("renamed", "pwres", "/f")), Ok(()));
-    assert!(data(&mut state, "renamed").unwrap().readonly);
+    assert!(get_view(&mut state, "renamed").unwrap().readonly);
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn rename_updates_realms_and_token_owners() {
     assert_eq!(resolvers("corp"), [TestState::spec("people")]);
     assert_eq!(state.token("H1").owner, Some(owner_of("people", "u1")));
     assert_eq!(state.token("H2").owner, Some(owner_of("guests", "u3")));
-    assert_eq!(data(&mut state, "staff"), None);
+    assert_eq!(get_view(&mut state, "staff"), None);
 }
 
 #[test]
@@ -259,7 +259,7 @@ fn resolver_in_use_cannot_be_deleted() {
     assert_eq!(state.run(&delete("pwres")), Ok(false));
     let text = state.run(&delete("staff")).unwrap_err().to_string();
     assert!(text.contains("corp"), "{text}");
-    assert!(data(&mut state, "staff").is_some());
+    assert!(get_view(&mut state, "staff").is_some());
     assert!(matches!(state.run(&delete("LinOTP_local_admins")), Err(Refusal::Other(_))));
     assert_eq!(state.run(&DelResolver::default()), Err(Refusal::MissingParameter("resolver")));
 }
@@ -331,7 +331,7 @@ fn secret(state: &TestState, name: &str, parameter: &str) -> String {
 fn an_ldap_resolver_is_stored_with_all_its_parameters_and_its_password_sealed() {
     let mut state = TestState::with_users();
     assert_eq!(state.run(&ldap("corp", "", &[("EnforceTLS", Some("0"))])), Ok(()));
-    let view = data(&mut state, "corp").unwrap();
+    let view = get_view(&mut state, "corp").unwrap();
     assert_eq!(view.spec.as_str(), "useridresolver.LDAPIdResolver.IdResolver.corp");
     let value_of = |name: &str| view.data.get(name).map(String::as_str);
     for (name, value) in [
@@ -485,18 +485,18 @@ fn fields_can_be_written_and_deleted_one_by_one() {
         let request = SetConfig::Single { key: key.clone(), value, kind: None, description: None };
         assert_eq!(state.run(&request).unwrap().names, [format!("setConfig {key}")]);
     }
-    let stored = data(&mut state, "corp").unwrap();
+    let stored = get_view(&mut state, "corp").unwrap();
     let response =
         fields.map(|(name, text)| (name.to_owned(), if name == "BINDPW" { "" } else { text }.to_owned()));
     assert_eq!((stored.kind, stored.data), ("ldapresolver", BTreeMap::from(response)));
     assert_eq!(secret(&state, "corp", "BINDPW"), "geheim");
     assert!(!format!("{:?}", state.audit).contains("geheim"));
     for field in fields {
-        assert!(data(&mut state, "corp").is_some());
+        assert!(get_view(&mut state, "corp").is_some());
         let key = Some(format!("linotp.ldapresolver.{}.corp", field.0));
         state.run(&DelConfig { key }).unwrap();
     }
-    assert_eq!(data(&mut state, "corp"), None);
+    assert_eq!(get_view(&mut state, "corp"), None);
 }
 
 /// A stored password must not be redirected to another server.
@@ -513,7 +513,7 @@ fn changing_the_destination_clears_the_password() {
         let mut state = TestState::with_users();
         state.run(&ldap("corp", "", &[])).unwrap();
         configure(&mut state, fields).unwrap();
-        let Some(view) = data(&mut state, "corp") else { panic!("no resolver") };
+        let Some(view) = get_view(&mut state, "corp") else { panic!("no resolver") };
         assert_eq!(view.data.contains_key("BINDPW"), password.is_some(), "{fields:?}");
         if let Some(password) = password {
             assert_eq!(secret(&state, "corp", "BINDPW"), password, "{fields:?}");
@@ -523,7 +523,7 @@ fn changing_the_destination_clears_the_password() {
     state.run(&ldap("corp", "", &[])).unwrap();
     state.run(&DelConfig { key: Some("ldapresolver.LDAPURI.corp".to_owned()) }).unwrap();
     configure(&mut state, &[("LDAPURI", "ldap://evil.example")]).unwrap();
-    assert!(!data(&mut state, "corp").unwrap().data.contains_key("BINDPW"));
+    assert!(!get_view(&mut state, "corp").unwrap().data.contains_key("BINDPW"));
 }
 
 #[test]
@@ -585,6 +585,10 @@ fn password_is_kept_only_for_the_same_tls_settings() {
         let resolvers = Some("useridresolver.LDAPIdResolver.IdResolver.corp".into());
         state.run(&SetRealm { realm: Some("dir".into()), resolvers }).unwrap();
         configure(&mut state, &[(key, sent)]).unwrap();
-        assert_eq!(data(&mut state, "corp").unwrap().data.contains_key("BINDPW"), is_kept, "{key}={sent}");
+        assert_eq!(
+            get_view(&mut state, "corp").unwrap().data.contains_key("BINDPW"),
+            is_kept,
+            "{key}={sent}"
+        );
     }
 }

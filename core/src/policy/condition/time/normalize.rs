@@ -7,7 +7,7 @@
 use super::super::entries;
 use super::{Entry, Field, InvalidTime, number};
 use crate::time::{DateTime, YEAR_MAX};
-use crate::zone::WallTime;
+use crate::time_zone::WallTime;
 
 /// A field's name and valid range.
 struct Unit {
@@ -28,12 +28,7 @@ const UNITS: [Unit; 6] = [
     Unit { name: "hour", min: 0, max: 23, rule: "must be 0 to 23, and 22-6 spans midnight" },
     Unit { name: "day of the month", min: 1, max: 31, rule: "must be 1 to 31" },
     Unit { name: "month", min: 1, max: 12, rule: "must be 1 to 12" },
-    Unit {
-        name: "day of the week",
-        min: 0,
-        max: 6,
-        rule: "must be 0 (Sunday) to 6, or 7 for Sunday",
-    },
+    Unit { name: "day of the week", min: 0, max: 6, rule: "must be 0 (Sunday) to 6, or 7 for Sunday" },
     Unit { name: "year", min: 1970, max: YEAR_MAX, rule: "must have four digits, such as 2026" },
 ];
 
@@ -94,7 +89,7 @@ fn expand_field(position: usize, unit: &Unit, text: &str) -> Result<String, Inva
         return if some { Ok(text.to_owned()) } else { Err(unit.out_of_range(&text)) };
     }
     let items = text.split(',').map(|item| match item.split_once('/') {
-        Some((range, step)) => stepped(position, unit, range, step),
+        Some((range, step)) => expand_stepped_range(position, unit, range, step),
         None => match item.split_once('-') {
             Some((from, to)) => range(position, unit, item, value(from)?, value(to)?),
             None => Ok(unit.validate(position, value(item)?)?.to_string()),
@@ -148,7 +143,12 @@ fn span(first: u64, last: u64) -> String {
 }
 
 /// Expands `a-b/n` to every n-th value from `a` to `b`.
-fn stepped(position: usize, unit: &Unit, range: &str, step: &str) -> Result<String, InvalidTime> {
+fn expand_stepped_range(
+    position: usize,
+    unit: &Unit,
+    range: &str,
+    step: &str,
+) -> Result<String, InvalidTime> {
     let wrong = || InvalidTime::Field(format!("{range}/{step}").into());
     let (from, to) = range.split_once('-').ok_or_else(wrong)?;
     let step = number(step).and_then(|step| usize::try_from(step).ok()).filter(|step| *step > 0);

@@ -18,19 +18,19 @@ impl Site {
 #[test]
 fn push_confirmation_completes_only_its_own_login() {
     for entry in LOGINS {
-        for (thief_at, owner_at) in [("203.0.113.66", "198.51.100.7"), ("same", "same"), ("", "")] {
+        for (thief_ip, owner_ip) in [("203.0.113.66", "198.51.100.7"), ("same", "same"), ("", "")] {
             let mut site = site();
             site.add_phone("r1");
-            let thief = transaction(&site.log_in_at(entry, at_station(request("hans", PIN), thief_at)));
-            let own = site.log_in_at(entry, at_station(request("hans", PIN), owner_at));
+            let thief = transaction(&site.log_in_at(entry, at_station(request("hans", PIN), thief_ip)));
+            let own = site.log_in_at(entry, at_station(request("hans", PIN), owner_ip));
             assert!(site.tap(own.challenges()));
             let mut collect =
                 |id: &str, at| site.log_in_at(entry, at_station(answer("hans", "", id), at)).accepted;
             let own = transaction(&own);
             assert_eq!(
-                [collect(&thief, thief_at), collect(&own, owner_at), collect(&own, owner_at)],
+                [collect(&thief, thief_ip), collect(&own, owner_ip), collect(&own, owner_ip)],
                 [false, true, false],
-                "{entry:?} {thief_at}"
+                "{entry:?} {thief_ip}"
             );
         }
     }
@@ -105,13 +105,13 @@ fn self_service_challenge_cannot_be_used_for_a_login() {
     site.add_phone("r1");
     site.allow(RECOMMENDED_POLICY);
     let (mut session, _) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
-    let by_code = site.request_challenge(&mut session, "H1");
+    let otp_id = site.request_challenge(&mut session, "H1");
     let challenge =
         site.step(&mut session, VerifyStep::Challenge, Some("P1"), None).prompt.unwrap().challenge.unwrap();
     assert!(site.prompt(challenge.tokens()).unwrap().1.starts_with("Selfservice Login Request"));
     assert!(site.tap(challenge.tokens()));
-    let by_phone = challenge.transaction_id().as_str();
-    for (id, pass) in [(by_code.as_str(), O[0]), (by_phone, "")] {
+    let push_id = challenge.transaction_id().as_str();
+    for (id, pass) in [(otp_id.as_str(), O[0]), (push_id, "")] {
         for entry in LOGINS {
             assert!(!site.log_in_at(entry, answer("hans", pass, id)).accepted, "{entry:?}");
         }
@@ -122,28 +122,28 @@ fn self_service_challenge_cannot_be_used_for_a_login() {
 
 #[test]
 fn request_during_cooldown_gets_its_own_id() {
-    for sent_by in ["sms", "email"] {
+    for channel in ["sms", "email"] {
         let mut site = site();
         site.add_phone("r1");
-        site.init(&device(sent_by, "S1", "r1")).unwrap();
+        site.init(&device(channel, "S1", "r1")).unwrap();
         site.allow(RECOMMENDED_POLICY);
         let own = site.verdict("hans", PIN);
         let (mut session, _) = site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap();
-        let in_portal = site.request_challenge(&mut session, "S1");
-        let by_login = transaction(&site.log_in_at(
+        let portal_id = site.request_challenge(&mut session, "S1");
+        let login_id = transaction(&site.log_in_at(
             EntryPoint::Validate,
             Check { serial: Some("S1".to_owned()), ..request("hans", PIN) },
         ));
         assert_eq!(site.state.messages.len(), 1);
         assert!(site.tap(own.challenges()));
         let own = transaction(&own);
-        for id in [&in_portal, &by_login, &own] {
+        for id in [&portal_id, &login_id, &own] {
             for step in [VerifyStep::Collect, VerifyStep::Answer("x".into())] {
                 assert!(!site.step(&mut session, step, None, Some(id)).accepted);
             }
         }
-        assert!(!site.log_in_at(EntryPoint::Validate, answer("hans", "", &by_login)).accepted);
-        assert!(site.log_in_at(EntryPoint::Validate, answer("hans", "", &own)).accepted, "{sent_by}");
+        assert!(!site.log_in_at(EntryPoint::Validate, answer("hans", "", &login_id)).accepted);
+        assert!(site.log_in_at(EntryPoint::Validate, answer("hans", "", &own)).accepted, "{channel}");
     }
 }
 

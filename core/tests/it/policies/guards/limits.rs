@@ -1,6 +1,6 @@
 //! Limits on messages per user and on stored challenge data.
 
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::tokens::lifecycle::Reset;
 use tessera_core::decision::Refusal;
@@ -69,8 +69,8 @@ fn new_tokens_do_not_reset_the_limit_on_messages() {
 #[test]
 fn message_quota_spans_channels_and_excludes_failed_deliveries() {
     let mut site = site();
-    for (sent_by, blocking) in [("sms", "SMSBlockingTimeout"), ("email", "EmailBlockingTimeout")] {
-        site.init(&device(sent_by, sent_by, "r1")).unwrap();
+    for (channel, blocking) in [("sms", "SMSBlockingTimeout"), ("email", "EmailBlockingTimeout")] {
+        site.init(&device(channel, channel, "r1")).unwrap();
         site.state.set(blocking, "0");
     }
     site.state.failing_providers.insert("A");
@@ -106,7 +106,7 @@ fn challenge_flood_evicts_only_its_own_challenges() {
 }
 
 #[test]
-fn the_text_of_a_challenge_has_a_limit() {
+fn challenge_text_length_is_limited() {
     for (token, longest) in [("push", 511), ("sms", 2048)] {
         let mut site = site();
         match token {

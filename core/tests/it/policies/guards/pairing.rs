@@ -1,8 +1,8 @@
 //! Only the phone that has read a token's pairing URL can pair with it, and only until the URL expires.
 
 use data_encoding::BASE64URL_NOPAD;
-use tessera_core::decide::login::phone::Pair;
-use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::login::phone_app::Pair;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::account::ListTokens;
 use tessera_core::decide::tokens::unpair::Unpair;
 

@@ -1,7 +1,7 @@
 //! Rules for users without a token do not apply to a person who has one somewhere.
 
 use tessera_core::decide::selfservice::account::{ListTokens, ShowAccount};
-use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Question;

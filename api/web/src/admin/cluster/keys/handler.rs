@@ -55,46 +55,47 @@ async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failur
 fn rows(status: &KeyStatus) -> Vec<Row> {
     let held =
         || status.nodes.iter().flat_map(|(node, keys)| keys.iter().flatten().map(move |key| (*node, key)));
-    let found = &status.usage;
+    let usage = &status.usage;
     let mut keys: BTreeSet<KeyId> = held().map(|(_, (key, _))| *key).collect();
-    keys.extend(found.sealed.keys().chain(found.pins.keys()).chain(&status.current));
+    keys.extend(usage.sealed.keys().chain(usage.pins.keys()).chain(&status.current));
     let row = |key: KeyId| Row {
         key: key.0,
         check: held()
             .find(|(_, (held, _))| *held == key)
             .map(|(_, (_, check))| check.clone())
             .unwrap_or_default(),
-        secrets: found.sealed.get(&key).copied().unwrap_or_default(),
-        pins: found.pins.get(&key).copied().unwrap_or_default(),
+        secrets: usage.sealed.get(&key).copied().unwrap_or_default(),
+        pins: usage.pins.get(&key).copied().unwrap_or_default(),
         node_ids: held().filter(|(_, (held, _))| *held == key).map(|(node, _)| node).collect(),
     };
     keys.into_iter().map(row).collect()
 }
 
 fn next_step(status: &KeyStatus) -> RotationStep {
-    let stale = status.stale();
+    let stale = status.stale_count();
     if stale > 0 {
         return RotationStep::Wait(stale);
     }
-    let held = || status.nodes.values().flatten().flatten();
+    let node_keys = || status.nodes.values().flatten().flatten();
     let current = status.current.unwrap_or(KeyId(0));
-    if let Some((newest, check)) = held().filter(|(key, _)| *key > current).max() {
-        let is_missing =
-            |keys: &Vec<(KeyId, String)>| !keys.iter().any(|held| (held.0, &held.1) == (*newest, check));
+    if let Some((newest, check)) = node_keys().filter(|(key, _)| *key > current).max() {
+        let is_missing = |keys: &Vec<(KeyId, String)>| {
+            !keys.iter().any(|node_keys| (node_keys.0, &node_keys.1) == (*newest, check))
+        };
         let nodes = status.nodes.iter();
-        let without: Vec<u64> = nodes
+        let missing: Vec<u64> = nodes
             .clone()
             .filter(|(_, keys)| keys.as_ref().is_some_and(is_missing))
             .map(|(node, _)| *node)
             .collect();
         let unreachable: Vec<u64> = nodes.filter(|(_, keys)| keys.is_none()).map(|(node, _)| *node).collect();
-        return match without.is_empty() && unreachable.is_empty() {
+        return match missing.is_empty() && unreachable.is_empty() {
             true => RotationStep::Switch(newest.0),
-            false => RotationStep::Copy { key: newest.0, missing: without, unreachable },
+            false => RotationStep::Copy { key: newest.0, missing, unreachable },
         };
     }
-    let needed: BTreeSet<KeyId> = status.usage.needed().collect();
-    match held().map(|(key, _)| *key).filter(|key| *key < current && !needed.contains(key)).min() {
+    let needed: BTreeSet<KeyId> = status.usage.required_keys().collect();
+    match node_keys().map(|(key, _)| *key).filter(|key| *key < current && !needed.contains(key)).min() {
         Some(old_key) => RotationStep::Remove(old_key.0),
         None => RotationStep::Add,
     }
@@ -115,16 +116,16 @@ mod tests {
         };
         let nodes = (1..).zip(nodes.iter().map(|node| node.map(keys)));
         let sealed: BTreeMap<KeyId, u64> = sealed.iter().map(|(key, count)| (KeyId(*key), *count)).collect();
-        let found = ClusterKeyUsage { sealed, ..ClusterKeyUsage::default() };
-        next_step(&KeyStatus { current: Some(KeyId(current)), usage: found, nodes: nodes.collect() })
+        let usage = ClusterKeyUsage { sealed, ..ClusterKeyUsage::default() };
+        next_step(&KeyStatus { current: Some(KeyId(current)), usage, nodes: nodes.collect() })
     }
 
     #[test]
     fn next_step_depends_on_key_distribution() {
         let (old, both): (&[_], &[_]) = (&[(1, "a")], &[(1, "a"), (2, "b")]);
-        let copy = |without: &[u64], unreachable: &[u64]| RotationStep::Copy {
+        let copy = |missing: &[u64], unreachable: &[u64]| RotationStep::Copy {
             key: 2,
-            missing: without.to_vec(),
+            missing: missing.to_vec(),
             unreachable: unreachable.to_vec(),
         };
         assert_eq!(step(1, &[(1, 5)], &[Some(old), Some(old)]), RotationStep::Add);

@@ -107,14 +107,14 @@ impl ClusterKeysPage<'_> {
                     true => String::new(),
                     false => say!(language, "Copy cluster.key to {0}. ", "Kopieren Sie cluster.key auf {0}. ", node_list(language, missing)),
                 };
-                let starting = match unreachable.is_empty() {
+                let unreachable_note = match unreachable.is_empty() {
                     true => String::new(),
                     false => say!(language, "Start {0}. ", "Starten Sie {0}. ", node_list(language, unreachable)),
                 };
                 (
                     Tone::Warn,
                     say!(language, "Not every node has key {key} yet", "Noch nicht jeder Knoten hat Schlüssel {key}"),
-                    format!("{missing_note}{starting}"),
+                    format!("{missing_note}{unreachable_note}"),
                 )
             }
             RotationStep::Switch(key) => (

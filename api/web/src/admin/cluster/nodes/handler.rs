@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tessera_api_http::call::Call;
-use tessera_core::decide::cluster::membership::nodes;
+use tessera_core::decide::cluster::node_registry::nodes;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_node::store::{LocalStatus, NodeStatus, Role};
 use tessera_node::{HealthWarning, Members, MembershipState, Node};
@@ -42,12 +42,8 @@ impl ClusterView {
     }
 
     pub(crate) fn quorum_status(&self) -> QuorumStatus {
-        let all = self.members.nodes.iter().filter(|(node, _)| node.voter).count();
-        QuorumStatus {
-            voters: all,
-            unreachable: self.unreachable_voters(),
-            tolerates: self.members.tolerates,
-        }
+        let voters = self.members.nodes.iter().filter(|(node, _)| node.voter).count();
+        QuorumStatus { voters, unreachable: self.unreachable_voters(), tolerates: self.members.tolerates }
     }
 
     pub(crate) fn warnings(&self, rights: Rights) -> Vec<Warning> {
@@ -63,10 +59,10 @@ impl ClusterView {
                     .map(|(node, _)| Warning::Unreachable { node: node.id, may_replace: rights.members }),
             );
         }
-        let differ = self.members.nodes.iter().flat_map(|(node, _)| {
+        let diverged_pairs = self.members.nodes.iter().flat_map(|(node, _)| {
             node.diverged_from.iter().map(|other| [node.id.min(*other), node.id.max(*other)])
         });
-        warnings.extend(differ.collect::<BTreeSet<_>>().into_iter().map(Warning::Diverged));
+        warnings.extend(diverged_pairs.collect::<BTreeSet<_>>().into_iter().map(Warning::Diverged));
         for (status, condition) in &self.members.nodes {
             let node = status.id;
             warnings.extend(tessera_node::health_warnings(status).into_iter().map(|cause| match cause {
@@ -143,8 +139,8 @@ impl ClusterView {
             NodeEntry::Member(_) => {
                 let known =
                     self.members.nodes.iter().map(|(status, _)| status).find(|known| known.id == node);
-                let has = known.map_or((0, 1), |known| (known.applied_index, known.lag));
-                let percent = has.0.saturating_mul(100) / has.0.saturating_add(has.1).max(1);
+                let progress = known.map_or((0, 1), |known| (known.applied_index, known.lag));
+                let percent = progress.0.saturating_mul(100) / progress.0.saturating_add(progress.1).max(1);
                 known.is_none_or(|known| !known.voter).then_some(Stage::Syncing(percent))
             }
             NodeEntry::Retired(_) => None,

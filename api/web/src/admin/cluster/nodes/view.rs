@@ -124,7 +124,7 @@ impl Node {
     fn action_menu(&self, language: Language, csrf: &str) -> Markup {
         let Menu { make_leader, snapshot, removal } = &self.menu;
         let id = self.id.to_string();
-        let act = |address: &str, text: &str| {
+        let action_button = |address: &str, text: &str| {
             let fields = html! { (hidden("node", &id)) button.button.bare { (text) } };
             Form { action: address, csrf }.wrap("", &fields)
         };
@@ -133,8 +133,8 @@ impl Node {
                 details.more {
                     summary.button.round aria-label=(say!(language, "Actions for node {id}", "Aktionen für Knoten {id}")) { (Icon::More) }
                     div.card {
-                        @if *make_leader { (act("/manage/cluster/transfer", language.say("Make leader", "Zum Leader machen"))) }
-                        @if *snapshot { (act("/manage/cluster/snapshot", language.say("Take a snapshot", "Snapshot erstellen"))) }
+                        @if *make_leader { (action_button("/manage/cluster/transfer", language.say("Make leader", "Zum Leader machen"))) }
+                        @if *snapshot { (action_button("/manage/cluster/snapshot", language.say("Take a snapshot", "Snapshot erstellen"))) }
                         @match removal {
                             Some(Removal::Possible) => {
                                 a.button.stop href={ "/manage/cluster?ask=remove&node=" (id) } { (language.say("Remove…", "Entfernen…")) }

@@ -9,7 +9,7 @@ use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::{Policy, import_export};
-use tessera_core::text_file::decode_text;
+use tessera_core::text_encoding::decode_text;
 use tessera_core::user::PolicyName;
 
 use super::view::{Change, Import, Preview};
@@ -24,8 +24,8 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
     ctx.require(policies::handler::WRITE)?;
     let found = PolicySearch::run(&call, &ctx).await?;
-    let sent = call.params.text("action");
-    let outcome = match sent {
+    let action = call.params.text("action");
+    let outcome = match action {
         Some("preview") => preview(&call, &found, file(&call)).await.map(Some),
         Some("import") => {
             let text = call.params.text("text").unwrap_or_default().to_owned();

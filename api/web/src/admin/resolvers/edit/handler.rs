@@ -8,11 +8,11 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
-use tessera_core::decide::users::overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, MigrateResolver, MigrationSummary, ResolverView, SetResolver, TestResolver,
     TestResolverDraft,
 };
+use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::ResolverTest;
 use tessera_core::fields::{Role, by_role};
@@ -26,14 +26,14 @@ use crate::admin::resolvers::fields::Values;
 use crate::admin::resolvers::handler::refusal;
 use crate::admin::resolvers::test_result::{SampleUser, TestResult, failure};
 use crate::admin::resolvers::view::{ResolverType, resolver_url, type_page};
-use crate::admin::resolvers::{self, fields, import, placement};
+use crate::admin::resolvers::{self, fields, realm_assignment, user_import};
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
 
 struct EditPage {
     kind: ResolverType,
     /// The current name; `None` for a new resolver.
-    stored: Option<String>,
+    current_name: Option<String>,
     has_realm: bool,
     is_read_only: bool,
     /// The initial field values.
@@ -62,14 +62,14 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         Some(kind) => (kind, format!("/manage/stores/new?kind={}", kind.code())),
     };
     if kind == ResolverType::Imported {
-        return import::handler::new(call, &ctx, &address).await;
+        return user_import::handler::new(call, &ctx, &address).await;
     }
     let content = EditPage {
         kind,
-        stored: None,
+        current_name: None,
         has_realm: false,
         is_read_only: false,
-        values: from.as_ref().map_or_else(|| fields::preset(kind), fields::stored),
+        values: from.as_ref().map_or_else(|| fields::preset(kind), fields::stored_values),
         has_password: false,
         address,
     };
@@ -93,16 +93,16 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         Ok(None) => None,
         Err(failure) => Some(TestResult::from(&refusal(failure)?).render(ctx.language)),
     };
-    let all =
+    let overview =
         call.run_as("system/getResolvers", GetResolverOverview { probe_only: Some(name.clone()) }).await?;
-    let found = all.resolvers.iter().find(|(view, _)| view.name == name);
+    let found = overview.resolvers.iter().find(|(view, _)| view.name == name);
     let (view, realms) = found.ok_or_else(|| Refusal::UnknownResolver(name.clone()))?;
     let realms: Vec<String> = realms.iter().map(ToString::to_string).collect();
     let kind = fields::kind(view);
     let form = match kind {
         ResolverType::Administrators => None,
         ResolverType::Imported if !ctx.may("tools/import_users") => None,
-        ResolverType::Imported => match import::handler::change(&call, &ctx, view).await? {
+        ResolverType::Imported => match user_import::handler::change(&call, &ctx, view).await? {
             FormOutcome::Done(reply) => return Ok(reply),
             FormOutcome::Form(form) => Some(form),
         },
@@ -116,16 +116,16 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
             }
         }
     };
-    let unreachable = all.unavailable.get(&view.spec).map(|error| failure(ctx.language, error));
+    let unreachable = overview.unavailable.get(&view.spec).map(|error| failure(ctx.language, error));
     let page = ResolverPage {
         name: &name,
         kind,
         realms: &realms,
-        count: count(&call, view).await?,
+        count: count_users(&call, view).await?,
         is_reachable: unreachable.is_none(),
         problem: problem.or(unreachable.filter(|_| call.params.text("action").is_none())),
         may_change: ctx.may("system/write"),
-        targets: &targets(&ctx, &all, view),
+        targets: &targets(&ctx, &overview, view),
         dialog: call.params.text("ask").map(Dialog::parse).unwrap_or_default(),
         csrf: &ctx.csrf,
     };
@@ -142,7 +142,7 @@ fn targets(ctx: &AdminContext, all: &ResolverOverview, view: &ResolverView) -> V
 }
 
 /// Counts imported users. Other resolver types are skipped because counting would require a full query.
-async fn count(call: &Call, view: &ResolverView) -> Result<Option<u64>, Failure> {
+async fn count_users(call: &Call, view: &ResolverView) -> Result<Option<u64>, Failure> {
     if fields::kind(view) != ResolverType::Imported {
         return Ok(None);
     }
@@ -170,7 +170,7 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
     if call.params.text("did") != Some("move") {
         return ctx.page_with_flash(call, name, content);
     }
-    let number = |name: &str, absent: u64| call.params.number::<u64>(name).ok().flatten().unwrap_or(absent);
+    let number = |name: &str, default: u64| call.params.number::<u64>(name).ok().flatten().unwrap_or(default);
     let (count, total) = (number("count", 1), number("of", 0));
     let to = call.params.text("about").unwrap_or_default();
     let text = match total.saturating_sub(count) {
@@ -179,10 +179,10 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
             "{count} of {total} tokens moved to {to}.",
             "{count} von {total} Token nach {to} verschoben."
         ),
-        left => say!(
+        remaining => say!(
             ctx.language,
-            "{count} of {total} tokens moved to {to}. For the remaining {left}, the owner was not found there.",
-            "{count} von {total} Token nach {to} verschoben. Bei {left} wurde der Besitzer dort nicht gefunden."
+            "{count} of {total} tokens moved to {to}. For the remaining {remaining}, the owner was not found there.",
+            "{count} von {total} Token nach {to} verschoben. Bei {remaining} wurde der Besitzer dort nicht gefunden."
         ),
     };
     ctx.page(name, content, Some(Notice { tone: Tone::Success, text: &text, undo: None }))
@@ -199,25 +199,26 @@ impl EditPage {
             by_role(fields::fields_of(kind), Role::Account).and_then(|field| view.data.get(field.key));
         Self {
             kind,
-            stored: Some(view.name.clone()),
+            current_name: Some(view.name.clone()),
             has_realm,
             is_read_only: view.readonly || !ctx.may("system/write"),
-            values: fields::stored(view),
+            values: fields::stored_values(view),
             has_password: account.is_some_and(|name| !name.is_empty()),
             address: resolver_url(&view.name),
         }
     }
 
     async fn handle_form(&self, call: &Call, ctx: &AdminContext) -> Result<FormOutcome, Failure> {
-        let stored = self.stored.as_deref();
-        let mut placement = placement::placement(call, self.kind, stored, self.has_realm).await?;
+        let stored = self.current_name.as_deref();
+        let mut placement = realm_assignment::placement(call, self.kind, stored, self.has_realm).await?;
         let test_result = match call.params.text("action") {
             Some("try") => Some(self.test(call).await?),
             Some("save") => match self.save(call, ctx).await {
                 Ok(reply) => return Ok(FormOutcome::Done(reply)),
                 Err(failure) => {
                     let refusal = refusal(failure)?;
-                    placement.problem = placement::is_placement_error(&refusal).then(|| refusal.to_string());
+                    placement.problem =
+                        realm_assignment::is_placement_error(&refusal).then(|| refusal.to_string());
                     placement.problem.is_none().then(|| TestResult::from(&refusal))
                 }
             },
@@ -230,7 +231,7 @@ impl EditPage {
             address: &self.address,
             values: &fields::with_submitted(self.values.clone(), &call.params),
             has_password: self.has_password,
-            wants_password: !call.page_request.is_fragment && password.is_some(),
+            needs_password: !call.page_request.is_fragment && password.is_some(),
             is_stored: stored.is_some(),
             is_read_only: self.is_read_only,
             test_result: test_result.as_ref(),
@@ -244,7 +245,7 @@ impl EditPage {
         Ok(SetResolver {
             name: params.owned("name").map(|name| name.trim().to_owned()),
             kind: Some(fields::type_name(self.kind).to_owned()),
-            previous_name: self.stored.clone(),
+            previous_name: self.current_name.clone(),
             readonly: None,
             parameters: fields::to_parameters(&self.values, params)?,
         })
@@ -255,13 +256,13 @@ impl EditPage {
             Ok(definition) => definition,
             Err(refusal) => return Ok(TestResult::from(&refusal)),
         };
-        let is_open = is_unencrypted(&definition);
+        let is_plaintext = is_unencrypted(&definition);
         Ok(match call.run_as("admin/testresolver", TestResolverDraft(definition)).await {
             Ok(Ok(sample)) => TestResult::Success {
                 sample: sample.first.iter().map(sample_user).collect(),
                 count: sample.users,
                 note: sample.problem,
-                is_unencrypted: is_open,
+                is_unencrypted: is_plaintext,
             },
             Ok(Err(error)) => TestResult::Failure(error),
             Err(failure) => TestResult::from(&refusal(failure)?),
@@ -269,20 +270,20 @@ impl EditPage {
     }
 
     async fn save(&self, call: &Call, ctx: &AdminContext) -> Result<Reply, Failure> {
-        let realm = placement::selected_realm(call).await?;
+        let realm = realm_assignment::selected_realm(call).await?;
         let definition = self.definition(&call.params)?;
         let name = definition.name.clone().unwrap_or_default();
         call.run_as("system/setResolver", definition).await?;
         if let Some(realm) = realm
-            && let Err(problem) = placement::add_to_realm(call, &realm, &name).await
+            && let Err(problem) = realm_assignment::add_to_realm(call, &realm, &name).await
         {
             return Ok(saved_without_realm(ctx, &name, &refusal(problem)?));
         }
-        let (what, page) = match self.stored {
+        let (action, page) = match self.current_name {
             None => ("create", "/manage/stores".to_owned()),
             Some(_) => ("save", resolver_url(&name)),
         };
-        Ok(Flash { action: what, subject: &name, count: 1 }.redirect_to(&page))
+        Ok(Flash { action, subject: &name, count: 1 }.redirect_to(&page))
     }
 }
 

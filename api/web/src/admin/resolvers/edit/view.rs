@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_core::fields::{Field, FieldType, Presence, Role};
 
-use crate::admin::field_labels;
+use crate::admin::field_translations;
 use crate::admin::resolvers::fields::{Values, fields_of};
 use crate::admin::resolvers::test_result::{Placement, TestResult};
 use crate::admin::resolvers::view::ResolverType;
@@ -19,7 +19,7 @@ pub(crate) struct ResolverForm<'a> {
     pub(crate) values: &'a Values,
     pub(crate) has_password: bool,
     /// Whether a submitted password must be re-entered, since it is never echoed.
-    pub(crate) wants_password: bool,
+    pub(crate) needs_password: bool,
     pub(crate) is_stored: bool,
     pub(crate) is_read_only: bool,
     pub(crate) test_result: Option<&'a TestResult>,
@@ -87,15 +87,15 @@ impl ResolverForm<'_> {
     /// Renders the test result and the buttons. The script replaces only this part, which preserves a typed password.
     fn footer(&self, language: Language) -> Markup {
         // An invalid name does not mean that the connection settings are wrong.
-        let untried = self.is_stored || self.placement.problem.is_some();
-        let may_save = self.test_result.map_or(untried, |result| result.may_be_saved(self.kind));
-        let succeeds =
-            self.test_result.map_or(untried, |result| matches!(result, TestResult::Success { .. }));
+        let assume_valid = self.is_stored || self.placement.problem.is_some();
+        let may_save = self.test_result.map_or(assume_valid, |result| result.may_be_saved(self.kind));
+        let has_passed =
+            self.test_result.map_or(assume_valid, |result| matches!(result, TestResult::Success { .. }));
         let test = match self.test_result {
             Some(_) => language.say("Test again", "Noch einmal testen"),
             None => language.say("Test", "Testen"),
         };
-        let save = match (succeeds, self.is_stored) {
+        let save = match (has_passed, self.is_stored) {
             (true, _) => language.say("Save", "Speichern"),
             (false, _) => language.say("Save anyway", "Trotzdem speichern"),
         };
@@ -103,13 +103,13 @@ impl ResolverForm<'_> {
             div.end #end tabindex="-1" {
                 @if let Some(result) = self.test_result { (result.render(language)) }
                 @if may_save { (self.placement.fields(language)) }
-                @if may_save && self.wants_password {
+                @if may_save && self.needs_password {
                     p.problem { (language.say("Enter the password above again. It is never sent back to the browser.", "Geben Sie oben das Passwort noch einmal ein: Es wird nie an den Browser zurückgesendet.")) }
                 }
                 div.buttons {
-                    @if succeeds && may_save { button.button.main name="action" value="save" { (save) } }
-                    button.button.main[!succeeds] name="action" value="try" data-end="end" { (test) }
-                    @if !succeeds && may_save { button.button name="action" value="save" { (save) } }
+                    @if has_passed && may_save { button.button.main name="action" value="save" { (save) } }
+                    button.button.main[!has_passed] name="action" value="try" data-end="end" { (test) }
+                    @if !has_passed && may_save { button.button name="action" value="save" { (save) } }
                 }
                 @if !may_save && self.test_result.is_none() {
                     p.soft.small { (language.say("Previews five users. Nothing is saved yet.", "Zeigt fünf Benutzer als Vorschau. Es wird noch nichts gespeichert.")) }
@@ -133,7 +133,7 @@ impl ResolverForm<'_> {
             },
             FieldType::Secret => {
                 let stored = if self.has_password { language.say("stored", "gespeichert") } else { "" };
-                html! { input.input type="password" name=(name) id=(name) placeholder=(stored) autocomplete="new-password" autofocus[self.wants_password]; }
+                html! { input.input type="password" name=(name) id=(name) placeholder=(stored) autocomplete="new-password" autofocus[self.needs_password]; }
             }
             FieldType::Switch if spec.default_value() == "False" => {
                 menu(language, name, &["False", "True"], value)
@@ -141,7 +141,7 @@ impl ResolverForm<'_> {
             FieldType::Switch => menu(language, name, &["True", "False"], value),
             FieldType::Choice(choices) => menu(language, name, choices, value),
         };
-        let (label, mut help) = field_labels::resolver(language, spec);
+        let (label, mut help) = field_translations::resolver(language, spec);
         if self.kind == ResolverType::ActiveDirectory && spec.role == Some(Role::Account) {
             help = language.say(
                 "For example otp@corp.example. Read access is sufficient.",
@@ -188,7 +188,7 @@ mod tests {
             address: "/manage/stores/new?kind=passwd",
             values: &Values::from([("fileName".to_owned(), "/etc/<users>".to_owned())]),
             has_password: false,
-            wants_password: false,
+            needs_password: false,
             is_stored,
             is_read_only: false,
             test_result,
@@ -212,7 +212,7 @@ mod tests {
             note: String::new(),
             is_unencrypted: false,
         };
-        let fails = TestResult::Failure(ResolverFailure::new(FailureCause::FileNotFound, "no such file"));
+        let failure = TestResult::Failure(ResolverFailure::new(FailureCause::FileNotFound, "no such file"));
         let may_save = |page: &str| page.contains("value=\"save\"") && page.contains("name=\"realm\"");
         assert!(!may_save(&page(false, None)));
         let test_result = page(false, Some(&success));
@@ -221,7 +221,7 @@ mod tests {
                 && test_result.contains("412 users")
                 && test_result.contains("<td>alice</td>")
         );
-        assert!(!may_save(&page(false, Some(&fails))));
+        assert!(!may_save(&page(false, Some(&failure))));
         assert!(may_save(&page(true, None)));
         assert!(test_result.contains("/etc/&lt;users&gt;"));
     }

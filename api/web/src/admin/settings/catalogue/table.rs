@@ -1,7 +1,7 @@
 //! All known settings with their labels, in display order.
 
+use super::linotp_compat::LINOTP_COMPAT;
 use super::security::SECURITY;
-use super::unused::LINOTP_COMPAT;
 use super::{COUNT, Group, HASHES, POSITIVE, SettingType, setting};
 
 pub(crate) const GROUPS: [Group; 14] = [

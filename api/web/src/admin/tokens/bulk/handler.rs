@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::page::local_redirect;
+use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
@@ -22,7 +22,7 @@ use crate::layout::Section;
 /// Number of concurrent changes. The cluster batches them into one log entry.
 const CONCURRENCY: usize = 32;
 /// Maximum number of tokens per bulk action. CLI wildcards have no such limit.
-const TOKENS_MAX: u64 = 10_000;
+const MAX_TOKENS: u64 = 10_000;
 const PAGE_SIZE: u64 = 1000;
 
 pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
@@ -36,7 +36,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || submitted == serials.len().to_string();
     if action == "ask-remove" || (action == "remove" && !is_confirmed) {
         let ctx = AdminContext::open(&call, Section::Tokens).await?;
-        let question = Deletion {
+        let dialog = Deletion {
             serials: &serials,
             search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
             count_mismatch: action == "remove",
@@ -44,23 +44,23 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
             csrf: &ctx.csrf,
         };
         let title = ctx.language.say("Delete tokens", "Token löschen");
-        return Ok(ctx.page(title, &question.render(ctx.language), None));
+        return Ok(ctx.page(title, &dialog.render(ctx.language), None));
     }
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
-    let what = Arc::clone(&action);
+    let flash_action = Arc::clone(&action);
     // Run in a separate task so that the action continues if the client disconnects.
-    let running = async move {
-        let each = |serial: String| {
+    let task = async move {
+        let apply_one = |serial: String| {
             let (call, action) = (Arc::clone(&call), Arc::clone(&action));
             async move { actions::apply(&call, &action, &serial).await }
         };
-        stream::iter(serials).map(each).buffer_unordered(CONCURRENCY).try_collect::<()>().await
+        stream::iter(serials).map(apply_one).buffer_unordered(CONCURRENCY).try_collect::<()>().await
     };
-    tokio::spawn(running.instrument(request_span()))
+    tokio::spawn(task.instrument(request_span()))
         .await
         .map_err(|_| Failure::Run(RunError::Unavailable))??;
-    Ok(Flash { action: &what, subject: "", count }.redirect_to(&back))
+    Ok(Flash { action: &flash_action, subject: "", count }.redirect_to(&back))
 }
 
 async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {
@@ -68,8 +68,8 @@ async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {
     let mut serials = Vec::new();
     for page in 1.. {
         let found = Search::run(call, &ctx, (page, PAGE_SIZE)).await?.page;
-        if found.tokens > TOKENS_MAX {
-            let problem = format!("more than {TOKENS_MAX} tokens match; narrow the search");
+        if found.tokens > MAX_TOKENS {
+            let problem = format!("more than {MAX_TOKENS} tokens match; narrow the search");
             return Err(Refusal::Other(problem).into());
         }
         serials.extend(found.rows.iter().map(|row| row.serial.to_string()));

@@ -74,8 +74,8 @@ impl Owner {
     }
 
     /// Enters a code or collects the push result, then repeats the request.
-    fn continue_login(&mut self, world: &mut World, mut waiting: PendingLogin) {
-        let (PendingLogin::Login(.., challenge) | PendingLogin::Session(_, challenge)) = &waiting;
+    fn continue_login(&mut self, world: &mut World, mut pending: PendingLogin) {
+        let (PendingLogin::Login(.., challenge) | PendingLogin::Session(_, challenge)) = &pending;
         let input = match world.pick(challenge.tokens()).serial.as_str() {
             "H1" => self.next_code().to_owned(),
             "S1" => {
@@ -85,15 +85,15 @@ impl Owner {
             _ => String::new(),
         };
         for _ in 0..2 {
-            match &mut waiting {
+            match &mut pending {
                 PendingLogin::Login(entry, first, challenge) => {
                     let transaction_id = Some(challenge.transaction_id().to_string());
                     let check =
                         Check { pass: Some(input.as_str().into()), transaction_id, ..Check::clone(first) };
                     let verdict = world.site.log_in_at(*entry, check);
                     // A `setrealm` policy may have moved the login to a realm that waives the token.
-                    let by_token = !world.waived.contains(&&*world.site.state.last_audit().realm);
-                    self.count(world, verdict.accepted && by_token, *entry);
+                    let used_token = !world.waived.contains(&&*world.site.state.last_audit().realm);
+                    self.count(world, verdict.accepted && used_token, *entry);
                 }
                 PendingLogin::Session(session, challenge) => {
                     let step = if input.is_empty() {
@@ -101,14 +101,14 @@ impl Owner {
                     } else {
                         VerifyStep::Answer(input.as_str().into())
                     };
-                    let proven =
+                    let outcome =
                         world.site.step(session, step, None, Some(challenge.transaction_id().as_str()));
                     let entry = if session.kind == SessionKind::Portal {
                         EntryPoint::Portal
                     } else {
                         EntryPoint::Userservice
                     };
-                    self.count(world, proven.accepted, entry);
+                    self.count(world, outcome.accepted, entry);
                 }
             }
         }

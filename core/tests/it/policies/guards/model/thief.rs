@@ -1,6 +1,6 @@
 //! The thief, who tries every transaction, session and seed obtained so far at every entry point.
 
-use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 
 use super::world::{OTHER_HANS_PIN, REALMS, World};
 use crate::policies::guards::*;

@@ -154,9 +154,9 @@ impl World {
     }
 
     #[track_caller]
-    pub(super) fn require(&self, holds: bool, violation: &str) {
+    pub(super) fn require(&self, condition: bool, violation: &str) {
         assert!(
-            holds,
+            condition,
             "{violation}, after:\n{}\n{:?}",
             self.history.join("\n"),
             self.site.state.last_audit()

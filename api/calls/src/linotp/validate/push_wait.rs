@@ -1,0 +1,42 @@
+//! Holds a login until the phone responds, for clients that cannot poll.
+
+use std::time::Duration;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::decide::login::validate::{Check, Verdict};
+use tessera_core::secret::SecretText;
+
+use super::check;
+
+/// The result of waiting for confirmation on a phone.
+pub(crate) enum PhoneConfirmation {
+    /// No policy requires waiting.
+    NotRequired,
+    /// Confirmed; continue with this check.
+    Confirmed(Box<Check>),
+    /// Declined or timed out.
+    Unconfirmed,
+}
+
+/// Waits for the phone if a policy requires it.
+pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneConfirmation, Failure> {
+    let Some((token, seconds)) = verdict.awaited_push() else { return Ok(PhoneConfirmation::NotRequired) };
+    let limit = Duration::from_secs(seconds);
+    call.extend_timeout(limit);
+    // Boxed to keep the future small for other logins.
+    if !Box::pin(call.shared.node.is_confirmed(&token.transaction_id, limit)).await? {
+        return Ok(PhoneConfirmation::Unconfirmed);
+    }
+    Ok(PhoneConfirmation::Confirmed(Box::new(Check {
+        user: call.user(),
+        pass: Some(SecretText::default()),
+        serial: Some(token.serial.to_string()),
+        transaction_id: Some(token.transaction_id.to_string()),
+        // A retry may wait on another node and must get the same result. The client's own key already
+        // belongs to the request that issued the challenge.
+        idempotency_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
+        source: check::source(call),
+        ..Check::default()
+    })))
+}

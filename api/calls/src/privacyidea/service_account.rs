@@ -1,0 +1,146 @@
+//! Endpoints that plugins call with a service account, which is an administrator.
+
+use http::StatusCode;
+use serde_json::{Value, json};
+use tessera_api_http::auth::session::ScopedToken;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, Number, SERIAL, Secret, Text, USER, optional, required};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, png_uri};
+use tessera_core::decide::login::privacyidea::TriggerChallenge;
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::token::init::{Init, SeedSource};
+
+use super::check::{TOKEN, base_check};
+use super::{
+    ENVELOPE, answer, challenge, envelope, error, merge, normalize, privacyidea_type, requested_type,
+};
+use crate::linotp::admin::init::qr_url;
+use crate::linotp::admin::login::sign_in;
+use crate::linotp::token_rows::list_tokens;
+
+/// Plugins only list the tokens of one user.
+const PAGE_SIZE: u32 = 100;
+
+fn success(call: &Call, value: &Value, detail: &Value) -> Reply {
+    envelope(call, json!({ "result": { "status": true, "value": value }, "detail": detail }))
+}
+
+pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
+    .notes("Send the token in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
+    .takes(&[&[
+        required("username", Text, "administrator username"),
+        required("password", Secret, "password"),
+    ]])
+    .statuses(&[(401, "The username or password is wrong, or the account requires a second factor.")]);
+
+pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
+    let mut call = normalize(call, "admin/login");
+    let password = call.params.take_secret("password").unwrap_or_default();
+    let admitted =
+        match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await? {
+            Ok(admitted) => admitted,
+            Err(why) => return Ok(error(&call, 4031, why.message).status(StatusCode::UNAUTHORIZED)),
+        };
+    let node = &call.shared.node;
+    let Ok(token) =
+        ScopedToken::PRIVACYIDEA.issue(&*node.store().view(), &node.keyring(), &admitted, node.store().now())
+    else {
+        return Ok(Reply::unavailable());
+    };
+    let account = &admitted.administrator;
+    let value = json!({ "token": token, "role": "admin", "username": account.login, "realm": account.realm, "auth": true });
+    Ok(success(&call, &value, &json!({})))
+}
+
+pub(crate) const TRIGGER: Doc =
+    Doc::new("Triggers challenges for a user's tokens without a PIN and returns the count.", ENVELOPE)
+        .takes(&[USER, TOKEN]);
+
+pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
+    let call = normalize(call, "validate/triggerchallenge");
+    let entries = challenge::entries(&call.run(TriggerChallenge(base_check(&call))).await?);
+    let authentication = if entries.is_empty() { "REJECT" } else { "CHALLENGE" };
+    Ok(answer(&call, entries.len(), authentication, &challenge::detail(&entries)))
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE)
+    .takes(&[USER, SERIAL, &[optional("page", Number, "page number, starting at 1; 100 tokens per page")]])
+    .listing();
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let call = normalize(call, "admin/show");
+    let page = call.params.number("page")?.unwrap_or(1_u32);
+    let show = ShowTokens {
+        user: call.user(),
+        serial: call.params.owned("serial"),
+        page: Some(page.to_string()),
+        page_size: Some(PAGE_SIZE.to_string()),
+        strict: true,
+        ..ShowTokens::default()
+    };
+    let found = list_tokens(&call, show).await?;
+    Ok(success(
+        &call,
+        &json!({ "count": found.tokens, "current": page, "tokens": found.rows.map_lazily(|row| token_json(&row)) }),
+        &json!({}),
+    ))
+}
+
+fn token_json(row: &TokenRow) -> Value {
+    json!({
+        "id": row.id,
+        "serial": row.serial,
+        "tokentype": privacyidea_type(row.token_type),
+        "description": row.description,
+        "active": row.active,
+        "failcount": row.fail_count,
+        "maxfail": row.fail_count_max,
+        "count": row.next_counter,
+        "otplen": row.digits,
+        "realms": row.realms,
+        "username": row.user.username,
+        "info": {},
+    })
+}
+
+pub(crate) const INIT: Doc = Doc::new("Enrolls a token with a new seed.", ENVELOPE).takes(&[
+    USER,
+    &[
+        optional("type", Text, "token type (default: `hotp`)"),
+        optional("description", Text, "description"),
+        optional("pin", Secret, "the PIN entered before the OTP"),
+        optional("otpkey", Secret, "the seed in hex; generated if omitted"),
+    ],
+]);
+
+pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
+    let mut call = normalize(call, "admin/init");
+    let supplied_seed = call.params.take_secret("otpkey").filter(|seed| !seed.expose().is_empty());
+    let request = Init {
+        token_type: requested_type(&call),
+        user: call.user(),
+        seed: SeedSource { generate: supplied_seed.is_none(), provided: supplied_seed },
+        description: call.params.owned("description"),
+        pin: call.params.take_secret("pin"),
+        ..Init::default()
+    };
+    let enrolled = call.run(request).await?;
+    let code = |description: &str, text: &str| json!({ "description": description, "value": text, "img": png_uri(text).unwrap_or_default() });
+    let mut detail = json!({ "serial": enrolled.serial, "rollout_state": "" });
+    if let Some(url) = qr_url(&enrolled).map(|url| url.expose()) {
+        let app_qr = code("URL for an authenticator app", url);
+        merge(&mut detail, json!({ "googleurl": app_qr, "oathurl": app_qr }));
+        if let Some((seed, base32)) = enrolled
+            .seed_text
+            .as_ref()
+            .zip(url.split(['?', '&']).find_map(|pair| pair.strip_prefix("secret=")))
+        {
+            let mut key =
+                code("OTP seed", &format!("seed://{}", seed.expose().trim_start_matches("seed://")));
+            merge(&mut key, json!({ "value_b32": base32 }));
+            merge(&mut detail, json!({ "otpkey": key }));
+        }
+    }
+    Ok(success(&call, &json!(true), &detail))
+}

@@ -1,0 +1,71 @@
+//! `/admins/keys`: API keys.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, List, Number, Text, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, RevokeApiKey};
+use tessera_core::time::UnixMillis;
+
+#[derive(Serialize, JsonSchema)]
+struct Listed {
+    name: String,
+    scopes: Vec<String>,
+    /// Unix timestamp in seconds.
+    created: u64,
+    created_by: String,
+    /// Unix timestamp in seconds; `null` for never.
+    expires: Option<u64>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Created<'a> {
+    /// The key. It is shown only once.
+    key: &'a str,
+    /// Unix timestamp in seconds; `null` for never.
+    expires: Option<u64>,
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists the API keys.", &[value::<Vec<Listed>>()]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let keys = call.run(ListApiKeys).await?;
+    let listed = keys.iter().map(|(name, key)| Listed {
+        name: name.to_string(),
+        scopes: key.scopes.iter().map(ToString::to_string).collect(),
+        created: key.created_at.seconds(),
+        created_by: key.created_by.to_string(),
+        expires: key.expires_at.map(UnixMillis::seconds),
+    });
+    Ok(reply::value(listed.collect::<Vec<_>>()))
+}
+
+pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<Created<'_>>()])
+    .notes("Send the key as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
+    .takes(&[&[
+        required("name", Text, "key name, as used in policies and the audit log"),
+        required(
+            "scope",
+            List,
+            "scopes such as `admin` or `system`, as a list or comma-separated; append `:read` for read-only",
+        ),
+        optional("lifetime", Number, "lifetime in seconds; unlimited if omitted"),
+    ]]);
+
+pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let lifetime = params.number("lifetime")?;
+    let request = CreateApiKey { name: params.owned("name"), scopes: params.list("scope"), lifetime };
+    let new = call.run(request).await?;
+    Ok(reply::value(Created { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
+}
+
+pub(crate) const REVOKE: Doc =
+    Doc::new("Revokes an API key. Returns `false` if it does not exist.", &[value::<bool>()])
+        .takes(&[&[required("name", Text, "key name")]]);
+
+pub(crate) async fn revoke(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(call.run(RevokeApiKey { name: call.params.owned("name") }).await?))
+}

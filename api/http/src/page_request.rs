@@ -1,0 +1,134 @@
+//! Browser context of a page request: language, origin and return URL.
+
+use axum::body::Body;
+use http::header::{ACCEPT_ENCODING, ACCEPT_LANGUAGE, REFERER};
+use http::{HeaderMap, Method, Request, Uri};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use tessera_core::decision::Refusal;
+
+use crate::auth::cookie;
+use crate::language::Language;
+use crate::reply::{Reply, see_other};
+use crate::request_id::RequestId;
+
+/// The home page of the self-service portal.
+pub(crate) const PORTAL: &str = "/selfservice/";
+
+/// The cookie with the chosen language.
+pub const LANGUAGE_COOKIE: &str = "tessera_language";
+
+/// Renders error pages. The web UI supplies the functions, because this crate has no templates.
+pub struct ErrorPages {
+    /// Renders a refusal.
+    pub render_refusal: fn(&PageRequest, &Refusal) -> Reply,
+    /// Replaces a bare 500 or 503 with a page, and returns any other reply unchanged.
+    pub render_failure: fn(&PageRequest, Reply) -> Reply,
+}
+
+/// A request for a page.
+#[derive(Clone, Debug, Default)]
+pub struct PageRequest {
+    pub language: Language,
+    /// Path and query of the requested page, or of the page that submitted the form.
+    pub address: String,
+    /// The request ID, for finding the request in the logs.
+    pub request_id: String,
+    /// Whether the browser reports a cross-site form submission.
+    pub(crate) is_cross_site: bool,
+    pub accepts_gzip: bool,
+    /// Whether the browser has signed in before.
+    pub was_signed_in: bool,
+    /// Whether a script is fetching a page fragment, for example for live search.
+    pub is_fragment: bool,
+    pub is_post: bool,
+    /// Whether the page belongs to the self-service portal.
+    pub is_in_portal: bool,
+}
+
+impl PageRequest {
+    pub fn from_request(request: &Request<Body>, id: &RequestId) -> Self {
+        let (headers, is_post) = (request.headers(), *request.method() == Method::POST);
+        let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+        let chosen = cookie::read(headers, LANGUAGE_COOKIE).and_then(Language::from_code);
+        let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::from_accept_language);
+        Self {
+            language: chosen.or_else(accepted).unwrap_or_default(),
+            address: if is_post { referring_page(headers) } else { path_and_query(request.uri()) },
+            request_id: id.0.clone(),
+            is_cross_site: is_post && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
+            accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
+            was_signed_in: cookie::common_csrf(headers).is_some(),
+            is_fragment: headers.contains_key("tessera-part"),
+            is_post,
+            is_in_portal: request.uri().path().starts_with(PORTAL),
+        }
+    }
+
+    /// Redirects to the sign-in page, which returns here afterwards.
+    pub fn redirect_to_login(&self) -> Reply {
+        self.redirect_via("login")
+    }
+
+    /// Returns the home page of the portal or the admin UI.
+    pub const fn home(&self) -> &'static str {
+        if self.is_in_portal { PORTAL } else { "/manage/" }
+    }
+
+    /// Returns `address` if it is within this UI, otherwise the home page.
+    pub fn safe_redirect_target<'a>(&self, address: &'a str) -> &'a str {
+        under_prefix(self.home(), address).unwrap_or(self.home())
+    }
+
+    /// Redirects to `page`, which returns here afterwards.
+    pub fn redirect_via(&self, page: &str) -> Reply {
+        let next = utf8_percent_encode(&self.address, NON_ALPHANUMERIC);
+        see_other(&format!("{}{page}?next={next}", self.home()))
+    }
+}
+
+fn path_and_query(uri: &Uri) -> String {
+    uri.path_and_query().map(ToString::to_string).unwrap_or_default()
+}
+
+fn referring_page(headers: &HeaderMap) -> String {
+    let referrer = headers.get(REFERER).and_then(|value| value.to_str().ok());
+    referrer.and_then(|text| text.parse().ok()).map(|uri| path_and_query(&uri)).unwrap_or_default()
+}
+
+/// Returns `address` if it is an admin UI page. Prevents open redirects.
+pub fn local_redirect(address: &str) -> Option<&str> {
+    under_prefix("/manage/", address)
+}
+
+fn under_prefix<'a>(home: &str, address: &'a str) -> Option<&'a str> {
+    let is_own = address.starts_with(home) && address.bytes().all(|byte| byte.is_ascii_graphic());
+    (is_own && !address.contains('\\')).then_some(address)
+}
+
+/// Percent-encodes a URL component.
+#[must_use]
+pub fn url_encode(text: &str) -> String {
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_local_redirects_are_allowed() {
+        for (address, expected) in [
+            ("/manage/tokens?q=a%20b", true),
+            ("/manage/", true),
+            ("//evil.example/manage/", false),
+            ("https://evil.example/manage/", false),
+            ("/admin/remove?serial=A1", false),
+            ("/manage/\\evil.example", false),
+            ("/manage/\r\nSet-Cookie: a=b", false),
+            ("", false),
+        ] {
+            assert_eq!(local_redirect(address).is_some(), expected, "{address}");
+        }
+    }
+}

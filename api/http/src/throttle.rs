@@ -1,0 +1,245 @@
+//! Applies rate limits twice: before a request runs, based on its parameters, and again once its subject and writes are
+//! known (see the submodule).
+
+pub mod guarded;
+
+use std::net::IpAddr;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use http::Method;
+use http::request::Parts;
+use tessera_core::configuration::Configuration;
+use tessera_core::decision::LoginSubject;
+use tessera_core::facts::Caller;
+use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::user::{Owner, RealmName, UserId};
+use tokio::time::Instant;
+
+use crate::client_address::AddressSources;
+use crate::endpoint::Endpoint;
+use crate::metrics::Limit;
+use crate::params::{Params, user_params};
+use crate::rate_limit::{self, LimitKey, writes};
+use crate::reply::{Reply, ReplyOutcome};
+use crate::state::SharedState;
+
+/// The minimum duration of a failed login when resolvers check passwords.
+const MIN_REJECTION_TIME: Duration = Duration::from_millis(100);
+/// Extra delay per password byte, because the cost of the SHA-2 `crypt(3)` schemes grows with the length.
+const REJECTION_TIME_PER_BYTE: Duration = Duration::from_micros(400);
+/// Longer passwords are not checked.
+const PASSWORD_BYTES_MAX: u32 = 512;
+
+/// Per-request rate limit state.
+#[derive(Debug)]
+pub struct LimitState {
+    /// The client's address and networks; empty if it is trusted.
+    client: Vec<LimitKey>,
+    /// Whether the request could be a credential guess from an untrusted client.
+    is_guarded: bool,
+    observed: Mutex<GuardObservations>,
+}
+
+#[derive(Debug, Default)]
+struct GuardObservations {
+    /// The users and tokens that the request involved.
+    subjects: Vec<LimitKey>,
+    /// The subject whose credential was verified.
+    verified: Option<LimitKey>,
+    has_issued_challenge: bool,
+    throttled: Option<Throttled>,
+}
+
+/// The limit that blocked a request, and the time to wait.
+#[derive(Clone, Copy, Debug)]
+enum Throttled {
+    Failures(LimitKey, Duration),
+    Writes(Duration),
+}
+
+impl LimitState {
+    pub fn new(client: Vec<LimitKey>, keys: &[LimitKey]) -> Self {
+        Self { client, is_guarded: !keys.is_empty(), observed: Mutex::default() }
+    }
+
+    fn observed(&self) -> MutexGuard<'_, GuardObservations> {
+        self.observed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Creates the request's limit state and returns the keys that a failure counts against. There are none unless the
+/// request could be a guess.
+pub(crate) fn begin(
+    shared: &SharedState,
+    configuration: &Configuration,
+    endpoint: &Endpoint,
+    (peer, parts): (IpAddr, &Parts),
+    caller: &Caller,
+    params: &Params,
+) -> (LimitState, Vec<LimitKey>) {
+    let mut networks = shared.failures.client_keys(&caller.client);
+    if networks.is_empty() && params.control().client.is_some() {
+        // An address passed as a parameter never exempts the client from the limits.
+        networks = shared
+            .failures
+            .client_keys(&client_address(shared, configuration, (peer, parts), None).to_string());
+    }
+    let path = endpoint.metrics.path;
+    let has_guess = || ["password", "otp", "otp1"].iter().any(|name| params.non_empty(name).is_some());
+    let is_guess = endpoint.is_rate_limited
+        && (!endpoint.is_page || parts.method == Method::POST)
+        && (!rate_limit::is_selfservice_credential_path(path) || has_guess());
+    let keys = match is_guess {
+        true => shared.failures.request_keys(
+            &networks,
+            path,
+            params,
+            &user_params(params),
+            &configuration.settings,
+        ),
+        false => Vec::new(),
+    };
+    (LimitState::new(networks, &keys), keys)
+}
+
+/// Returns a 429 reply if any of these keys is over its limit.
+pub fn rate_limited(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
+    let (key, time) = shared.failures.retry_after(keys)?;
+    shared.metrics.rate_limited(key.into());
+    Some(rate_limit::throttled_reply(key, time))
+}
+
+/// Applies the limit to an administrator whose call could be a guess at their own password.
+pub(crate) fn caller_rate_limited(
+    shared: &SharedState,
+    caller: &Caller,
+    keys: &mut Vec<LimitKey>,
+) -> Option<Reply> {
+    let administrator = caller.administrator.as_ref().filter(|_| !keys.is_empty())?;
+    let user_id = UserId::from(administrator.login.as_str());
+    let own = rate_limit::subject_key(&LoginSubject::User(Owner {
+        resolver: administrator.resolver.clone(),
+        user_id,
+    }));
+    keys.push(own);
+    rate_limited(shared, &[own])
+}
+
+/// Records a request's outcome. Returns a replacement reply if the request was throttled.
+///
+/// The first throttled request counts as a failure for the client. After that, the name is recognised and blocked
+/// before any lookup. A server is therefore not throttled because one of its users is under attack, but a client that
+/// keeps trying new spellings is.
+pub fn record_outcome(
+    shared: &SharedState,
+    mut keys: Vec<LimitKey>,
+    limit_state: &LimitState,
+    outcome: ReplyOutcome,
+) -> Option<Reply> {
+    let mut observed = limit_state.observed();
+    match observed.throttled {
+        Some(Throttled::Failures(key, time)) => {
+            shared.failures.record_alias(&keys, key);
+            keys.retain(|key| matches!(key, LimitKey::Client(..)));
+            shared.failures.count(&keys, &[]);
+            shared.metrics.rate_limited(key.into());
+            return Some(rate_limit::throttled_reply(key, time));
+        }
+        Some(Throttled::Writes(time)) => {
+            shared.metrics.rate_limited(Limit::Writes);
+            return Some(writes::throttled_reply(time));
+        }
+        None if keys.is_empty() => return None,
+        None => {}
+    }
+    let mut subjects = std::mem::take(&mut observed.subjects);
+    for key in &subjects {
+        if !keys.contains(key) {
+            keys.push(*key);
+        }
+    }
+    match (outcome, observed.verified) {
+        (ReplyOutcome::Ok, Some(owner)) => shared.failures.refund(&keys, owner),
+        // An empty form, a poll or a login waived by a policy verifies no credential, so it earns no refund.
+        (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
+        (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
+            // The PIN was correct. A login server that polls for the result never sends a credential to earn a refund.
+            if observed.has_issued_challenge && !subjects.is_empty() {
+                keys.retain(|key| !matches!(key, LimitKey::Client(..)));
+            }
+            subjects.extend(verified.filter(|owner| !subjects.contains(owner)));
+            shared.failures.count(&keys, &subjects);
+        }
+    }
+    None
+}
+
+/// Pads failed logins to a constant duration, because resolvers check passwords only for users who exist. Self-service
+/// has its own delay.
+pub struct RejectionDelay {
+    earliest: Instant,
+    is_administrator: bool,
+}
+
+impl RejectionDelay {
+    /// Starts the timer for a user login.
+    pub fn for_user(password_bytes: usize) -> Self {
+        let bytes = u32::try_from(password_bytes).unwrap_or(u32::MAX).min(PASSWORD_BYTES_MAX);
+        Self {
+            earliest: Instant::now() + MIN_REJECTION_TIME + REJECTION_TIME_PER_BYTE * bytes,
+            is_administrator: false,
+        }
+    }
+
+    /// Starts the timer for a request. Returns `None` if it is not a login.
+    pub fn for_request(endpoint: &Endpoint, params: &Params) -> Option<Self> {
+        let path = endpoint.metrics.path;
+        if !endpoint.is_rate_limited || rate_limit::is_selfservice_credential_path(path) {
+            return None;
+        }
+        let is_administrator = rate_limit::is_admin_login(path);
+        let password = params.text(if is_administrator { "password" } else { "pass" });
+        Some(Self { is_administrator, ..Self::for_user(password.map_or(0, str::len)) })
+    }
+
+    /// Waits if the login was refused. Successes and challenges are never delayed.
+    pub async fn wait(self, shared: &SharedState, limit_state: &LimitState, outcome: ReplyOutcome) {
+        if !matches!(outcome, ReplyOutcome::Rejected | ReplyOutcome::Refused)
+            || limit_state.observed().has_issued_challenge
+        {
+            return;
+        }
+        let configuration = shared.node.configuration();
+        // For local administrators a hash is computed whether they exist or not.
+        let checks_passwords = match self.is_administrator {
+            true => configuration
+                .realms
+                .get(&RealmName::from(ADMIN_REALM))
+                .is_some_and(|realm| realm.resolvers.len() > 1),
+            false => configuration.policies.checks_passwords(),
+        };
+        if checks_passwords {
+            // Boxed to keep the future small for other logins.
+            Box::pin(tokio::time::sleep_until(self.earliest)).await;
+        }
+    }
+}
+
+/// Returns the client's address. Trusted callers may pass their user's address in `parameter`; pass `None` wherever the
+/// address itself grants access.
+pub(crate) fn client_address(
+    shared: &SharedState,
+    configuration: &Configuration,
+    (peer, parts): (IpAddr, &Parts),
+    parameter: Option<&str>,
+) -> IpAddr {
+    let sources = AddressSources {
+        peer,
+        headers: &parts.headers,
+        parameter,
+        trusted: &shared.settings.trusted_proxies,
+        settings: &configuration.settings,
+    };
+    sources.address()
+}

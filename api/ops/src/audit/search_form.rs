@@ -1,0 +1,113 @@
+//! Options of the audit log search form.
+
+use tessera_api_http::language::Language;
+use tessera_api_http::page_request::url_encode;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum EventFilter {
+    #[default]
+    All,
+    /// Rejected requests.
+    Refused,
+    /// Changes made by administrators.
+    Changes,
+    /// User and administrator logins.
+    Logins,
+}
+
+impl EventFilter {
+    /// All variants in display order.
+    pub const ALL: [Self; 4] = [Self::All, Self::Refused, Self::Changes, Self::Logins];
+
+    /// Returns the query string value.
+    #[must_use]
+    pub const fn code(self) -> &'static str {
+        match self {
+            Self::All => "",
+            Self::Refused => "refused",
+            Self::Changes => "changes",
+            Self::Logins => "logins",
+        }
+    }
+
+    pub const fn label(self, language: Language) -> &'static str {
+        match self {
+            Self::All => language.say("All", "Alle"),
+            Self::Refused => language.say("Rejected", "Abgelehnt"),
+            Self::Changes => language.say("Changes by administrators", "Änderungen durch Administratoren"),
+            Self::Logins => language.say("Logins", "Anmeldungen"),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TimeFilter {
+    #[default]
+    Any,
+    /// Since midnight.
+    Today,
+    /// The last 7 days.
+    Week,
+    /// The last 30 days.
+    Month,
+    /// A custom date range.
+    Custom,
+}
+
+impl TimeFilter {
+    /// All variants in display order.
+    pub const ALL: [Self; 5] = [Self::Any, Self::Today, Self::Week, Self::Month, Self::Custom];
+
+    /// Returns the query string value.
+    #[must_use]
+    pub const fn code(self) -> &'static str {
+        match self {
+            Self::Any => "",
+            Self::Today => "today",
+            Self::Week => "7",
+            Self::Month => "30",
+            Self::Custom => "days",
+        }
+    }
+
+    pub const fn label(self, language: Language) -> &'static str {
+        match self {
+            Self::Any => language.say("Any time", "Jederzeit"),
+            Self::Today => language.say("Today", "Heute"),
+            Self::Week => language.say("7 days", "7 Tage"),
+            Self::Month => language.say("30 days", "30 Tage"),
+            Self::Custom => language.say("Custom range", "Zeitraum"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Search {
+    /// Free text, such as a username, serial, address or action.
+    pub text: String,
+    pub events: EventFilter,
+    pub time: TimeFilter,
+    /// The first day, `2026-11-21`; may be empty.
+    pub from: String,
+    /// The last day, in the same format.
+    pub to: String,
+    /// Whether to include read-only events.
+    pub include_reads: bool,
+}
+
+impl Search {
+    /// Builds the query string for this search with a different event filter.
+    pub fn query(&self, show: EventFilter) -> String {
+        let include_reads = if self.include_reads { "true" } else { "" };
+        let all = [
+            ("q", self.text.as_str()),
+            ("show", show.code()),
+            ("time", self.time.code()),
+            ("from", &self.from),
+            ("to", &self.to),
+            ("looked", include_reads),
+        ];
+        let non_empty = all.into_iter().filter(|(_, value)| !value.is_empty());
+        non_empty.map(|(name, value)| format!("{name}={}&", url_encode(value))).collect()
+    }
+}

@@ -1,0 +1,157 @@
+//! Issues the join token for a new node and tracks its progress.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::cluster::node_registry::InviteNode;
+use tessera_core::record::NodeEntry;
+
+use super::view::{HostForm, JoinStatus, NewNode, Progress};
+use crate::admin::cluster::nodes::handler::{ClusterView, Rights};
+use crate::admin::cluster::nodes::view::JoiningNode;
+use crate::admin::context::AdminContext;
+use crate::layout::Section;
+
+/// Maximum length of a hostname (RFC 1035, 2.3.4).
+const MAX_HOST_LEN: usize = 253;
+
+/// `GET /manage/cluster/add`: asks for the hostname, or shows the join progress of `node`.
+pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Cluster).await?;
+    if let Some(node) = call.params.number("node")? {
+        let cluster_view = ClusterView::fetch(&call.shared.node).await;
+        let progress = Progress { node, stage: join_status(&call, &ctx, &cluster_view, node) };
+        let title = ctx.language.say("New node", "Neuer Knoten");
+        return Ok(ctx.page(title, &progress.render(ctx.language, &ctx.csrf), None));
+    }
+    host_form(&call, &ctx, None)
+}
+
+/// `POST /manage/cluster/token`: creates a join token and shows it once, with the setup commands.
+pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Cluster).await?;
+    let host = call.params.text("host").unwrap_or_default().trim().to_owned();
+    if !is_host(&host) {
+        let problem = ctx.language.say(
+            "Enter a valid hostname or IP address.",
+            "Geben Sie einen gültigen Hostnamen oder eine IP-Adresse ein.",
+        );
+        return host_form(&call, &ctx, Some(problem));
+    }
+    let invitation = match call
+        .run_as(
+            "cluster/token",
+            InviteNode { replaces: call.params.number("replaces")?, lifetime_seconds: None },
+        )
+        .await
+    {
+        Ok(invitation) => invitation,
+        Err(Failure::Refused { refusal, .. }) => return host_form(&call, &ctx, Some(&message(&refusal))),
+        Err(other) => return Err(other),
+    };
+    let config = call.shared.node.config();
+    let members = call.shared.node.store().status().members;
+    // Peers report their own addresses, which end up in a shell command, so validate them too.
+    let peers = members.into_values().map(|member| member.raft_addr).filter(|peer| is_host(peer));
+    let advertised = config.cluster.advertise.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+    let new = NewNode {
+        node: invitation.node,
+        token: invitation.token.expose(),
+        until: ctx.timestamp(&call, invitation.expires_at),
+        host: &host,
+        cluster: &config.cluster.id,
+        peers: &peers.collect::<Vec<_>>(),
+        ports: [advertised.unwrap_or(config.cluster.listen.port()), config.http.listen.port()],
+        is_https: config.http.tls.is_some(),
+        has_secure_cookies: config.session.cookie_secure,
+    };
+    let title = ctx.language.say("Add a node", "Knoten hinzufügen");
+    Ok(ctx.page(title, &new.render(ctx.language, &ctx.csrf), None))
+}
+
+fn host_form(call: &Call, ctx: &AdminContext, problem: Option<&str>) -> Result<Reply, Failure> {
+    let form = HostForm {
+        host: call.params.text("host").unwrap_or_default(),
+        replaces: call.params.number("replaces")?,
+        problem,
+        csrf: &ctx.csrf,
+    };
+    Ok(ctx.page(&form.title(ctx.language), &form.render(ctx.language), None))
+}
+
+fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u64) -> JoinStatus {
+    let rights = Rights { members: true, maintenance: false };
+    let joining: Option<JoiningNode> =
+        cluster_view.joining(call, ctx, rights).into_iter().find(|joining| joining.node == node);
+    match (joining, cluster_view.record.nodes.get(&node)) {
+        (Some(joining), _) => JoinStatus::Joining(joining),
+        (None, Some(NodeEntry::Member(_))) => {
+            JoinStatus::Joined(cluster_view.members.tolerates.unwrap_or_default())
+        }
+        (None, _) => JoinStatus::Aborted,
+    }
+}
+
+/// Returns true if `text` is a hostname or IP address with an optional port, and so safe in a shell command.
+fn is_host(text: &str) -> bool {
+    let is_allowed =
+        |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '-' | ':' | '[' | ']');
+    (1..=MAX_HOST_LEN).contains(&text.len()) && !text.starts_with('-') && text.chars().all(is_allowed)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use tessera_node::NodeConfig;
+
+    use super::*;
+    use crate::components::Timestamp;
+    use crate::components::timestamp::Day;
+
+    #[test]
+    fn rejects_shell_syntax_in_hostnames() {
+        for (text, expected) in [
+            ("otp4.example.com", true),
+            ("10.1.2.3", true),
+            ("2001:db8::4", true),
+            ("[2001:db8::4]:7580", true),
+            ("", false),
+            ("-oProxyCommand=x", false),
+            ("otp4; rm -r", false),
+            ("$(id)", false),
+            ("otp4\n", false),
+            ("o`id`", false),
+        ] {
+            assert_eq!(is_host(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn generated_node_config_parses() {
+        let peers = ["otp1.example.com:7580".to_owned(), "otp2.example.com:7580".to_owned()];
+        let until = Timestamp { exact: String::new(), day: Day::Today, hour: 1, minute: 2 };
+        let new = NewNode {
+            node: 4,
+            token: "4-abc",
+            until,
+            host: "otp4.example.com",
+            cluster: "7c9e6679-7425-40de-944b-e07fc1f90ae7",
+            peers: &peers,
+            ports: [7580, 8080],
+            is_https: true,
+            has_secure_cookies: true,
+        };
+        let read = |new: &NewNode<'_>| NodeConfig::parse(&new.configuration(), Path::new("/"), []).unwrap();
+        let config = read(&new);
+        assert_eq!((config.node.id, config.cluster.join.as_slice()), (4, peers.as_slice()));
+        assert_eq!(config.cluster.advertise, "otp4.example.com:7580");
+        assert_eq!(config.http.url, "https://otp4.example.com:8080");
+        let plain = read(&NewNode { host: "2001:db8::4", is_https: false, has_secure_cookies: false, ..new });
+        assert_eq!(
+            (plain.cluster.advertise.as_str(), plain.session.cookie_secure),
+            ("[2001:db8::4]:7580", false)
+        );
+        assert!(plain.http.tls.is_none());
+    }
+}

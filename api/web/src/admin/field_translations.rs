@@ -1,0 +1,153 @@
+//! German labels and help for the resolver and provider fields. The English texts are in [`tessera_core::fields`].
+
+use tessera_api_http::language::Language;
+use tessera_core::fields::Field;
+use tessera_core::message::provider_class::ProviderClass;
+
+/// The keys that share a translation, the label, and the help.
+type Translation = (&'static [&'static str], &'static str, &'static str);
+
+const CA_HELP: &str = "PEM-Format. Leer lassen, um die CAs der Knoten zu verwenden.";
+
+const RESOLVER: &[Translation] = &[
+    (&["fileName"], "Dateipfad", "Muss auf jedem Knoten gleich sein, etwa /etc/tessera/users"),
+    (&["content"], "Dateiinhalt", "Wird im Cluster gespeichert und statt der Datei verwendet."),
+    (&["LDAPURI"], "Server", "Durch Kommas getrennte URIs, etwa ldaps://dc1.example.com"),
+    (&["LDAPBASE"], "Basis-DN", "Zum Beispiel dc=example,dc=com"),
+    (&["BINDDN"], "Bind-DN", "Das Dienstkonto. Für anonymen Bind leer lassen."),
+    (&["BINDPW"], "Bind-Passwort", ""),
+    (&["LOGINNAMEATTRIBUTE"], "Attribut für den Benutzernamen", "Zum Beispiel uid oder sAMAccountName"),
+    (&["LDAPFILTER"], "Benutzerfilter", "Findet einen Benutzer; %s steht für den Benutzernamen."),
+    (&["LDAPSEARCHFILTER"], "Suchfilter", "Trifft auf alle Benutzer zu."),
+    (&["USERINFO"], "Attribut-Zuordnung", "Ordnet Benutzerfeldern LDAP-Attribute zu."),
+    (&["UIDTYPE"], "Attribut für die eindeutige ID", "Darf sich nie ändern, etwa entryUUID oder objectGUID."),
+    (&["EnforceTLS"], "STARTTLS verwenden", ""),
+    (&["only_trusted_certs"], "Server-Zertifikat prüfen", ""),
+    (&["CACERTIFICATE"], "CA-Zertifikat", CA_HELP),
+    (&["NOREFERRALS"], "Referrals ignorieren", ""),
+    (&["PROXY"], "Server ist ein Proxy für Active Directory", ""),
+    (&["TIMEOUT"], "Timeout", "In Sekunden."),
+    (&["SIZELIMIT", "Limit"], "Maximale Trefferzahl", "0 bedeutet unbegrenzt."),
+    (&["Driver"], "Datenbanktyp", ""),
+    (&["Server"], "Server", "Zum Beispiel db.example.com oder db.example.com:5433"),
+    (&["Port"], "Port", ""),
+    (&["Database"], "Datenbank", "Bei SQLite der Dateipfad auf jedem Knoten"),
+    (&["User"], "Benutzername", ""),
+    (&["Password"], "Passwort", ""),
+    (&["conParams"], "Verbindungsoptionen", "Zum Beispiel sslmode=verify-full"),
+    (&["Connect"], "Verbindungs-URL", "Ersetzt die einzelnen Felder. Darf das Passwort nicht enthalten."),
+    (&["Table"], "Tabelle oder View der Benutzer", ""),
+    (&["Map"], "Spalten-Zuordnung", "Ordnet Benutzerfeldern Spalten zu; userid und username sind Pflicht."),
+    (&["Where"], "WHERE-Bedingung", "Eine SQL-Bedingung wie active = 1"),
+    (&["Encoding"], "Zeichenkodierung", ""),
+];
+
+const PROVIDER: &[Translation] = &[
+    (&["URL"], "Gateway-URL", "Zum Beispiel https://sms.example.com/send"),
+    (&["USERNAME", "mailuser", "SMTP_USER"], "Benutzername", "Leer lassen, wenn keine Anmeldung nötig ist"),
+    (&["PASSWORD", "mailpassword", "password", "SMTP_PASSWORD"], "Passwort", ""),
+    (&["HEADERS"], "Header", ""),
+    (&["PROXY", "proxy"], "Proxy", ""),
+    (&["MSISDN"], "Nummern ohne Leer- und Sonderzeichen senden", ""),
+    (&["SUPPRESS_PREFIX"], "Zu entfernende Vorwahl", "Zum Beispiel +49"),
+    (&["SERVER_CERTIFICATE", "server_certificate"], "CA-Zertifikat", CA_HELP),
+    (&["SMS_PHONENUMBER_KEY"], "Parameter für die Nummer", ""),
+    (&["SMS_TEXT_KEY"], "Parameter für den Text", ""),
+    (
+        &["RETURN_SUCCESS"],
+        "Antwort-Präfix bei Erfolg",
+        "Ohne Angabe kann eine Fehlerseite als Erfolg gelten.",
+    ),
+    (&["RETURN_FAIL"], "Antwort-Präfix bei Fehler", ""),
+    (&["RETURN_SUCCESS_REGEX"], "Regex für Erfolg", ""),
+    (&["RETURN_FAIL_REGEX"], "Regex für Fehler", ""),
+    (&["PARAMETER"], "Weitere Parameter", ""),
+    (&["HTTP_Method"], "HTTP-Methode", ""),
+    (&["AUTH_TYPE", "AUTHENTICATION"], "Authentifizierung", ""),
+    (&["PAYLOAD"], "JSON-Payload", "<phone> und <message> stehen für die Nummer und den Text."),
+    (&["TIMEOUT"], "Timeout (Sekunden)", "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt"),
+    (&["mailserver", "SMTP_SERVER"], "Mailserver", "Zum Beispiel mail.example.com"),
+    (&["encryption"], "Verschlüsselung", ""),
+    (&["mailsender", "EMAIL_FROM"], "Absender", ""),
+    (&["mailto"], "E-Mail-Adresse des Gateways", "<phone> steht für die Nummer: <phone>@sms.example.com"),
+    (&["subject"], "Betreff", ""),
+    (&["body"], "Text", "<otp> steht für die ganze Nachricht."),
+    (&["mailserver_port", "port"], "Port", ""),
+    (&["server"], "SMSC-Host", "Zum Beispiel smsc.example.com"),
+    (&["system_id"], "System-ID", ""),
+    (&["source_addr"], "Absender", "Eine Nummer oder ein Name, den der Betreiber erlaubt"),
+    (&["system_type"], "Systemtyp", ""),
+    (&["source_addr_ton"], "Typ der Absendernummer", "1: international, 5: alphanumerisch"),
+    (&["source_addr_npi"], "Nummernplan des Absenders", ""),
+    (&["dest_addr_ton"], "Typ der Empfängernummer", ""),
+    (&["dest_addr_npi"], "Nummernplan des Empfängers", ""),
+    (&["target_encoding"], "Zeichenkodierung", ""),
+    (
+        &["CONFIGFILE"],
+        "Konfiguration von gnokii",
+        "Jeder Knoten, der Anmeldungen annimmt, braucht diese Datei und ein Modem.",
+    ),
+    (&["SMSC"], "Nummer der SMS-Zentrale", "Standard: die Nummer auf der SIM-Karte"),
+    (&["file"], "Datei", "Sie enthält die letzte Nachricht. Nicht für echte Codes."),
+    (&["here"], "Verzeichnis", "Standard: das Verzeichnis des Knotens"),
+    (&["EMAIL_SUBJECT"], "Betreff", "Gilt, sofern keine Richtlinie den Betreff festlegt"),
+    (&["SMTP_PORT"], "Port", "Standard: 587 mit STARTTLS, 465 mit TLS, sonst 25"),
+    (&["TEMPLATE"], "Vorlage", "Eine ganze E-Mail mit ${otp} darin, oder file://otp.eml."),
+    (&["HELLO_NAME"], "EHLO-Name", "Standard: der Hostname"),
+    (&["server_url"], "URL des Sprachdienstes", ""),
+    (&["twilioConfig.accountSid"], "Account SID bei Twilio", ""),
+    (&["twilioConfig.authToken"], "Auth Token bei Twilio", ""),
+    (&["twilioConfig.callerNumber"], "Absendernummer", ""),
+    (&["twilioConfig.voice"], "Stimme", "Standard: alice"),
+    (&["push_url"], "URL des Push-Dienstes", ""),
+    (&["access_certificate"], "Zertifikat und Schlüssel", "PEM-Format, falls der Dienst sie verlangt"),
+];
+
+/// Keys that have a different meaning for a REST gateway.
+const REST_SMS: &[Translation] = &[
+    (&["SMS_PHONENUMBER_KEY"], "Pfad zur Nummer", "Zum Beispiel to oder messages[0].to"),
+    (&["SMS_TEXT_KEY"], "Pfad zum Text", "Zum Beispiel text oder messages[0].text"),
+];
+
+/// Returns the label and help of a resolver field.
+pub(crate) fn resolver(language: Language, field: &Field) -> (&'static str, &'static str) {
+    translate(language, field, find(RESOLVER, field))
+}
+
+/// Returns the label and help of a provider field.
+pub(crate) fn provider(
+    language: Language,
+    class: ProviderClass,
+    field: &Field,
+) -> (&'static str, &'static str) {
+    let specific = find(REST_SMS, field).filter(|_| class == ProviderClass::RestSms);
+    translate(language, field, specific.or_else(|| find(PROVIDER, field)))
+}
+
+fn find(table: &[Translation], field: &Field) -> Option<Translation> {
+    table.iter().copied().find(|(keys, ..)| keys.contains(&field.key))
+}
+
+fn translate(language: Language, field: &Field, german: Option<Translation>) -> (&'static str, &'static str) {
+    let Some((_, label, help)) = german else { return (field.label, field.help) };
+    (language.say(field.label, label), language.say(field.help, help))
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_core::fields::{self, Role};
+    use tessera_core::record::ResolverKind::{Ldap, Passwd, Sql};
+
+    use super::*;
+
+    #[test]
+    fn every_field_is_translated() {
+        for field in [Passwd, Ldap, Sql].into_iter().flat_map(fields::resolver::fields) {
+            assert!(find(RESOLVER, field).is_some(), "{}", field.key);
+        }
+        for field in ProviderClass::all().flat_map(fields::provider::fields) {
+            let is_in_encryption_menu = matches!(field.role, Some(Role::StartTls | Role::ImplicitTls));
+            assert!(is_in_encryption_menu || find(PROVIDER, field).is_some(), "{}", field.key);
+        }
+    }
+}

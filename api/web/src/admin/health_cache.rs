@@ -1,0 +1,60 @@
+//! Caches cluster health for the page footer.
+//!
+//! Querying all nodes takes up to a second if one is down, so pages show the cached value and refresh it in the
+//! background.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use tessera_node::Node;
+
+use crate::layout::Health;
+
+const MAX_AGE: Duration = Duration::from_secs(3);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct HealthCache(Arc<Mutex<CacheEntry>>);
+
+#[derive(Debug, Default)]
+struct CacheEntry {
+    health: Option<Health>,
+    requested_at: Option<Instant>,
+}
+
+impl HealthCache {
+    /// Returns the cached health. Waits only if nothing is cached yet.
+    pub(crate) async fn health(&self, node: &Node) -> Health {
+        let (cached, is_stale) = self.check_cache();
+        match cached {
+            Some(health) => {
+                if is_stale {
+                    let (cache, node) = (self.clone(), node.clone());
+                    tokio::spawn(async move { cache.refresh(&node).await });
+                }
+                health
+            }
+            None => self.refresh(node).await,
+        }
+    }
+
+    fn check_cache(&self) -> (Option<Health>, bool) {
+        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_stale = last.requested_at.is_none_or(|requested_at| requested_at.elapsed() > MAX_AGE);
+        if is_stale {
+            last.requested_at = Some(Instant::now());
+        }
+        (last.health, is_stale)
+    }
+
+    async fn refresh(&self, node: &Node) -> Health {
+        let members = node.members().await;
+        let has_warnings = |status| !tessera_node::warnings(status).is_empty();
+        let health = Health {
+            nodes: members.nodes.len(),
+            tolerates: members.tolerates,
+            has_warnings: members.nodes.iter().any(|(status, _)| has_warnings(status)),
+        };
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).health = Some(health);
+        health
+    }
+}

@@ -1,0 +1,358 @@
+//! Converts provider settings between JSON and form fields.
+
+use serde_json::{Map, Value, json};
+use tessera_api_http::params::{Params, invalid};
+use tessera_core::decision::Refusal;
+use tessera_core::fields::secret_masking::{is_secret, mask};
+use tessera_core::fields::{Field, FieldType, Role};
+use tessera_core::message::provider_class::ProviderClass;
+use tessera_core::url_password::SECRET_MASK;
+
+use super::fields::{ENCRYPTION, fields_of, key_of};
+use super::form::{self, FormValues};
+
+pub(crate) fn default_config(kind: ProviderClass) -> Value {
+    match kind {
+        ProviderClass::HttpSms => json!({ "SMS_PHONENUMBER_KEY": "phone", "SMS_TEXT_KEY": "sms" }),
+        ProviderClass::RestSms => json!({
+            "PAYLOAD": { "text": "<message>", "to": "<phone>" }, "SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text",
+        }),
+        ProviderClass::SmtpEmail => json!({ "START_TLS": true }),
+        ProviderClass::SmtpSms => json!({ "start_tls": true }),
+        ProviderClass::SmppSms
+        | ProviderClass::DeviceSms
+        | ProviderClass::FileSms
+        | ProviderClass::CustomVoice
+        | ProviderClass::DefaultPush => json!({}),
+    }
+}
+
+pub(crate) struct Draft {
+    /// The settings as JSON, including newly entered passwords. Stored passwords are masked with asterisks.
+    pub(crate) config: String,
+    pub(crate) problem: Option<Refusal>,
+    values: FormValues,
+    /// Whether the raw JSON was edited.
+    is_raw_edit: bool,
+}
+
+impl Draft {
+    /// Reads a submitted form. The raw JSON takes precedence over the fields if it was edited.
+    pub(crate) fn read(kind: ProviderClass, params: &Params) -> Self {
+        let submitted = params.text("config").unwrap_or_default();
+        let original = params.text("seen").and_then(|original| serde_json::from_str(original).ok());
+        let original: Value = original.unwrap_or_else(|| json!({}));
+        let text: Option<Value> = serde_json::from_str(submitted).ok();
+        let is_text = text.as_ref() != Some(&original) && !submitted.trim().is_empty();
+        let (config, displayed, problem) = match text {
+            Some(text) if is_text => (text.to_string(), text, None),
+            // Pass invalid JSON on, so that the request reports the error and its position.
+            None if is_text => (submitted.to_owned(), original, None),
+            Some(_) | None => {
+                let (filled, problem) = apply_fields(kind, original, params);
+                (filled.to_string(), filled, problem)
+            }
+        };
+        let mut filled = form(kind, &without_passwords(&displayed));
+        let readable = serde_json::from_str(submitted).map(|text: Value| pretty(&without_passwords(&text)));
+        filled.json = readable.unwrap_or_else(|_| redact_secret_lines(submitted));
+        filled.timeout = params.text("timeout").unwrap_or_default().to_owned();
+        filled.to = params.text("to").unwrap_or_default().to_owned();
+        Self { config, problem, values: filled, is_raw_edit: is_text }
+    }
+
+    /// Returns the submitted values, minus passwords, with `stored` as the new baseline.
+    pub(crate) fn redisplay(self, stored: &Value) -> FormValues {
+        let json = if self.is_raw_edit { self.values.json } else { pretty(stored) };
+        FormValues { json, original: stored.to_string(), ..self.values }
+    }
+}
+
+pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
+    let value = |field: &Field| {
+        let text = text(kind, config, field);
+        match (field.is_secret(), text.as_str()) {
+            (false, _) => form::Value::Text(text),
+            (true, "") if find(config, field.key).is_some() => form::Value::MustReenter,
+            (true, "") => form::Value::Text(text),
+            (true, _) => form::Value::Stored,
+        }
+    };
+    FormValues {
+        values: fields_of(kind).map(|field| (field.key, value(&field))).collect(),
+        json: pretty(config),
+        original: config.to_string(),
+        ..FormValues::default()
+    }
+}
+
+fn pretty(config: &Value) -> String {
+    serde_json::to_string_pretty(config).unwrap_or_default()
+}
+
+/// Looks up a value by its dot-separated path.
+fn find<'c>(config: &'c Value, name: &str) -> Option<&'c Value> {
+    name.split('.').try_fold(config, |parent, part| parent.get(part)).filter(|value| !value.is_null())
+}
+
+fn is_on(config: &Value, name: &str) -> bool {
+    match config.get(name) {
+        Some(Value::Bool(on)) => *on,
+        Some(Value::String(text)) => text.trim().eq_ignore_ascii_case("true"),
+        _ => false,
+    }
+}
+
+fn to_plain_text(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
+    let uses = |role| is_on(config, key_of(kind, role));
+    match (field.value_type, find(config, field.key)) {
+        _ if field.key == ENCRYPTION => match (uses(Role::ImplicitTls), uses(Role::StartTls)) {
+            (true, _) => "tls".to_owned(),
+            (false, true) => "starttls".to_owned(),
+            (false, false) => "none".to_owned(),
+        },
+        (FieldType::Switch, _) => is_on(config, field.key).to_string(),
+        // HTTP methods and authentication schemes are case-insensitive.
+        (FieldType::Choice(all), Some(value)) => {
+            let value = to_plain_text(value);
+            let known = all.iter().find(|known| known.eq_ignore_ascii_case(&value));
+            known.map_or(value, |known| (*known).to_owned())
+        }
+        (FieldType::Choice(_), None) => field.default_value().to_owned(),
+        (_, None) => String::new(),
+        (FieldType::Mapping, Some(Value::Object(members))) => {
+            let lines: Vec<String> =
+                members.iter().map(|(name, value)| format!("{name}: {}", to_plain_text(value))).collect();
+            lines.join("\n")
+        }
+        (FieldType::Json, Some(value)) if !value.is_string() => pretty(value),
+        (_, Some(value)) => to_plain_text(value),
+    }
+}
+
+/// Applies the form fields to the settings. Unchanged values keep their original JSON representation.
+fn apply_fields(kind: ProviderClass, mut config: Value, params: &Params) -> (Value, Option<Refusal>) {
+    let mut problem = None;
+    for field in fields_of(kind) {
+        let is_switch = field.value_type == FieldType::Switch;
+        let Some(input) = params.text(field.key).or(is_switch.then_some("false")) else { continue };
+        let input = input.replace("\r\n", "\n");
+        let input = input.trim();
+        if field.is_secret() {
+            let has_account =
+                params.text(key_of(kind, Role::Account)).is_none_or(|account| !account.trim().is_empty());
+            match (input, has_account) {
+                ("", true) => {}
+                ("", false) => put(&mut config, field.key, None),
+                _ => put(&mut config, field.key, Some(Value::from(input))),
+            }
+            continue;
+        }
+        if input == text(kind, &config, &field).trim() {
+            continue;
+        }
+        if field.key == ENCRYPTION {
+            put(
+                &mut config,
+                key_of(kind, Role::StartTls),
+                (input == "starttls").then_some(Value::Bool(true)),
+            );
+            put(&mut config, key_of(kind, Role::ImplicitTls), (input == "tls").then_some(Value::Bool(true)));
+            continue;
+        }
+        let value = read(&field, input, find(&config, field.key)).unwrap_or_else(|refusal| {
+            problem.get_or_insert(refusal);
+            Some(Value::String(redact_secret_lines(input)))
+        });
+        put(&mut config, field.key, value);
+    }
+    (config, problem)
+}
+
+/// Parses a submitted value. Returns `None` if the field was cleared.
+fn read(field: &Field, input: &str, before: Option<&Value>) -> Result<Option<Value>, Refusal> {
+    if input.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(match field.value_type {
+        FieldType::Switch => Value::Bool(input == "true"),
+        FieldType::Number => {
+            Value::from(input.parse::<u16>().map_err(|_| invalid(field.key, "expected a whole number"))?)
+        }
+        FieldType::Mapping => {
+            let mut members = Map::new();
+            for line in input.lines().filter(|line| !line.trim().is_empty()) {
+                let (name, value) = line
+                    .split_once(':')
+                    .ok_or_else(|| invalid(field.key, "each line needs a name, a colon and a value"))?;
+                let (name, value) = (name.trim(), value.trim());
+                let existing = before
+                    .and_then(|before| before.get(name))
+                    .filter(|existing| to_plain_text(existing) == value);
+                members.insert(name.to_owned(), existing.cloned().unwrap_or_else(|| Value::from(value)));
+            }
+            Value::Object(members)
+        }
+        FieldType::Json => serde_json::from_str(input).map_err(|error| {
+            let (line, column) = (error.line(), error.column());
+            invalid(field.key, &format!("invalid JSON (line {line}, column {column})"))
+        })?,
+        FieldType::Text | FieldType::Multiline | FieldType::Choice(_) | FieldType::Secret => {
+            Value::from(input)
+        }
+    }))
+}
+
+/// Sets or removes the value at a dot-separated path.
+fn put(config: &mut Value, name: &str, value: Option<Value>) {
+    let (parent, name) = match name.split_once('.') {
+        Some((object, member)) => {
+            let Some(config) = config.as_object_mut() else { return };
+            (config.entry(object).or_insert_with(|| json!({})), member)
+        }
+        None => (config, name),
+    };
+    let Some(members) = parent.as_object_mut() else { return };
+    match value {
+        Some(value) => drop(members.insert(name.to_owned(), value)),
+        None => drop(members.remove(name)),
+    }
+}
+
+/// Clears newly entered passwords, which must not be sent back to the browser. Masked values are kept.
+fn without_passwords(config: &Value) -> Value {
+    let mut displayed = config.clone();
+    mask(&mut displayed);
+    clear_masked(config, displayed)
+}
+
+fn clear_masked(sent: &Value, displayed: Value) -> Value {
+    match (sent, displayed) {
+        (Value::Object(sent), Value::Object(displayed)) => {
+            let member = |(name, displayed): (String, Value)| {
+                let member = sent.get(&name).map_or(Value::Null, |sent| clear_masked(sent, displayed));
+                (name, member)
+            };
+            Value::Object(displayed.into_iter().map(member).collect())
+        }
+        (Value::Array(sent), Value::Array(displayed)) => {
+            sent.iter().zip(displayed).map(|(sent, displayed)| clear_masked(sent, displayed)).collect()
+        }
+        (sent, displayed) if *sent != displayed && displayed == SECRET_MASK => Value::from(""),
+        (_, displayed) => displayed,
+    }
+}
+
+/// Redacts text that cannot be parsed, by dropping the value from each line that names a secret.
+fn redact_secret_lines(text: &str) -> String {
+    let line = |line: &str| match line.split_once(':') {
+        Some((name, value)) if is_secret(line) && !value.contains(SECRET_MASK) => format!("{name}: "),
+        _ => line.to_owned(),
+    };
+    text.lines().map(line).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::{BodyKind, decode};
+
+    use super::*;
+
+    fn submit(kind: ProviderClass, original: &Value, fields: &[(&str, &str)]) -> Draft {
+        let config = pretty(original).replace('\n', "\r\n");
+        let mut body = form_urlencoded::Serializer::new(String::new());
+        body.append_pair("seen", &original.to_string());
+        if fields.iter().all(|(name, _)| *name != "config") {
+            body.append_pair("config", &config);
+        }
+        body.extend_pairs(fields);
+        Draft::read(kind, &decode(None, BodyKind::Form, body.finish().as_bytes()).unwrap())
+    }
+
+    fn config(draft: &Draft) -> Value {
+        serde_json::from_str(&draft.config).unwrap()
+    }
+
+    #[test]
+    fn unedited_form_changes_nothing() {
+        let original = json!({
+            "URL": "https://gw.example/", "USERNAME": "otp", "PASSWORD": SECRET_MASK, "MSISDN": "True", "HTTP_Method": "get",
+            "PARAMETER": {"a": 1, "b": "x: y"}, "HEADERS": {"Authorization": SECRET_MASK}, "SERVER_CERTIFICATE": false, "own": [1],
+        });
+        let form = form(ProviderClass::HttpSms, &original);
+        let fields: Vec<(&str, &str)> = form
+            .values
+            .iter()
+            .map(|(name, value)| match value {
+                form::Value::Text(text) => (*name, text.as_str()),
+                form::Value::Stored | form::Value::MustReenter => (*name, ""),
+            })
+            .collect();
+        let draft = submit(ProviderClass::HttpSms, &original, &fields);
+        assert_eq!((config(&draft), draft.problem), (original, None));
+    }
+
+    #[test]
+    fn edited_json_overrides_fields() {
+        let original =
+            json!({"START_TLS": true, "SMTP_USER": "otp", "SMTP_PASSWORD": SECRET_MASK, "SMTP_PORT": 25});
+        let fields = [
+            ("SMTP_SERVER", " mail.example "),
+            ("encryption", "tls"),
+            ("SMTP_PORT", "465"),
+            ("SMTP_USER", "otp"),
+            ("SMTP_PASSWORD", ""),
+        ];
+        let expected = json!({
+            "SMTP_SERVER": "mail.example", "USE_SSL": true, "SMTP_PORT": 465, "SMTP_USER": "otp", "SMTP_PASSWORD": SECRET_MASK,
+        });
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &fields)), expected);
+        let without_account = [("SMTP_USER", ""), ("SMTP_PASSWORD", "")];
+        let open = json!({"START_TLS": true, "SMTP_PORT": 25});
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &without_account)), open);
+        let text = [("SMTP_PORT", "465"), ("config", r#"{"SMTP_SERVER": "other"}"#)];
+        assert_eq!(
+            config(&submit(ProviderClass::SmtpEmail, &original, &text)),
+            json!({"SMTP_SERVER": "other"})
+        );
+    }
+
+    #[test]
+    fn supports_nested_settings() {
+        let fields = [("twilioConfig.accountSid", "AC1"), ("twilioConfig.authToken", "geheim")];
+        let expected = json!({"twilioConfig": {"accountSid": "AC1", "authToken": "geheim"}});
+        assert_eq!(config(&submit(ProviderClass::CustomVoice, &json!({}), &fields)), expected);
+    }
+
+    #[test]
+    fn never_echoes_passwords() {
+        let original = json!({"URL": "https://gw.example/", "USERNAME": "me"});
+        for fields in [
+            vec![("USERNAME", "me"), ("PASSWORD", "geheim")],
+            vec![("HEADERS", "X-Token: geheim\nX-Id: 7"), ("URL", "https://me:geheim@gw.example/")],
+            vec![("HEADERS", "X-Token: geheim\nno colon")],
+            vec![("config", r#"{"PASSWORD": "geheim"}"#)],
+            vec![("config", "{\n\"PASSWORD\": \"geheim\",\n\"URL\"")],
+        ] {
+            let draft = submit(ProviderClass::HttpSms, &original, &fields);
+            assert!(!format!("{:?}", draft.values).contains("geheim"), "{fields:?}: {:?}", draft.values);
+        }
+        let submitted =
+            submit(ProviderClass::HttpSms, &original, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
+        assert_eq!(submitted.values.values.get("PASSWORD"), Some(&form::Value::MustReenter));
+        assert!(submitted.config.contains("geheim"));
+    }
+
+    #[test]
+    fn reports_and_preserves_invalid_input() {
+        for (name, text, problem) in [("PAYLOAD", "{\"to\":", "column"), ("HEADERS", "no colon", "colon")] {
+            let draft = submit(ProviderClass::RestSms, &json!({}), &[(name, text)]);
+            assert!(draft.problem.unwrap().to_string().contains(problem), "{name}");
+            assert_eq!(draft.values.values.get(name), Some(&form::Value::Text(text.to_owned())));
+        }
+    }
+}

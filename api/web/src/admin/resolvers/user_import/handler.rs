@@ -1,0 +1,183 @@
+//! Previews and runs a user import.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::users::resolver::{ImportUsers, ResolverView};
+use tessera_core::decision::Refusal;
+use tessera_core::managed_users::{ManagedUser, UserDiff, UserFileFormat, parse};
+use tessera_core::text_encoding::decode_text;
+use tessera_core::user::ResolverName;
+use tessera_node::{check_passwords, has_password};
+
+use super::view::{Changes, Import, ImportPreview};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::resolvers::edit::handler::{FormOutcome, saved_without_realm};
+use crate::admin::resolvers::handler::refusal;
+use crate::admin::resolvers::test_result::SampleUser;
+use crate::admin::resolvers::view::{ResolverType, resolver_url};
+use crate::admin::resolvers::{detail, realm_assignment};
+
+const SAMPLE_SIZE: usize = 5;
+const PASSWD_FIELDS: usize = 7;
+
+struct File {
+    users: Vec<ManagedUser>,
+    format: UserFileFormat,
+}
+
+/// `ANY /manage/stores/new?kind=people`.
+pub(crate) async fn new(call: Call, ctx: &AdminContext, address: &str) -> Result<Reply, Failure> {
+    let title = ResolverType::Imported.name(ctx.language);
+    match handle_form(&call, ctx, None, address).await? {
+        FormOutcome::Done(reply) => Ok(reply),
+        FormOutcome::Form(form) => {
+            Ok(ctx.page(title, &detail::new(ctx.language, ResolverType::Imported, &form), None))
+        }
+    }
+}
+
+/// Handles an import into an existing resolver.
+pub(crate) async fn change(
+    call: &Call,
+    ctx: &AdminContext,
+    view: &ResolverView,
+) -> Result<FormOutcome, Failure> {
+    handle_form(call, ctx, Some(&view.name), &resolver_url(&view.name)).await
+}
+
+async fn handle_form(
+    call: &Call,
+    ctx: &AdminContext,
+    stored: Option<&str>,
+    address: &str,
+) -> Result<FormOutcome, Failure> {
+    let mut placement =
+        realm_assignment::placement(call, ResolverType::Imported, stored, stored.is_some()).await?;
+    let name = stored.unwrap_or(&placement.name).trim().to_owned();
+    let outcome = match call.params.text("action") {
+        Some("look") => Some(preview(call, &name).await),
+        Some("import") => match import(call, ctx, &name, stored.is_none()).await {
+            Ok(reply) => return Ok(FormOutcome::Done(reply)),
+            Err(failure) => Some(Err(failure)),
+        },
+        _ => None,
+    };
+    let outcome = match outcome {
+        None => None,
+        Some(Ok(result)) => Some(result),
+        Some(Err(failure)) => {
+            let refusal = refusal(failure)?;
+            placement.problem = realm_assignment::is_placement_error(&refusal).then(|| refusal.to_string());
+            Some(ImportPreview::Invalid(refusal.to_string()))
+        }
+    };
+    let form = Import {
+        address,
+        is_stored: stored.is_some(),
+        plaintext_passwords: call.params.is_set("passwords_in_plaintext"),
+        encoding: call.params.text("encoding").unwrap_or_default(),
+        preview: outcome.as_ref(),
+        must_reselect_file: !call.page_request.is_fragment && outcome.is_some(),
+        placement: &placement,
+        csrf: &ctx.csrf,
+    };
+    Ok(FormOutcome::Form(form.render(ctx.language)))
+}
+
+async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
+    let users = uploaded_users(call, name, true).await?;
+    let first = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
+    let passwords = users.iter().filter(|user| has_password(user)).count();
+    let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: true };
+    let UserDiff { created, updated, modified, deleted } = call.run_as("tools/import_users", request).await?;
+    let changes = Changes {
+        new: created.into_values().collect(),
+        changed: modified.into_values().collect(),
+        removed: deleted.into_values().collect(),
+        unchanged: u64::try_from(updated.len()).unwrap_or(u64::MAX),
+    };
+    Ok(ImportPreview::Valid {
+        changes,
+        sample: first,
+        passwords: u64::try_from(passwords).unwrap_or(u64::MAX),
+    })
+}
+
+async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Result<Reply, Failure> {
+    let realm = if is_new { realm_assignment::selected_realm(call).await? } else { None };
+    let users = uploaded_users(call, name, false).await?;
+    let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: false };
+    call.run_as("tools/import_users", request).await?;
+    if let Some(realm) = realm
+        && let Err(problem) = realm_assignment::add_to_realm(call, &realm, name).await
+    {
+        return Ok(saved_without_realm(ctx, name, &refusal(problem)?));
+    }
+    let page = if is_new { "/manage/stores".to_owned() } else { resolver_url(name) };
+    Ok(Flash { action: "people", subject: name, count: 1 }.redirect_to(&page))
+}
+
+/// Parses the uploaded users and hashes any plain-text passwords.
+async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<Vec<ManagedUser>, Failure> {
+    let to_failure = |problem: String| Failure::from(Refusal::Other(problem));
+    let is_plaintext = call.params.is_set("passwords_in_plaintext");
+    let File { users, format: form } = read(call)?;
+    if is_plaintext || form != UserFileFormat::Passwd {
+        check_passwords(&users, is_plaintext).map_err(|problem| to_failure(problem.to_string()))?;
+    }
+    if !is_plaintext {
+        return Ok(users);
+    }
+    let hashing = call.shared.node.hash_passwords(&ResolverName::from(name), users, dry_run).await;
+    hashing.map_err(|problem| to_failure(problem.to_string()))
+}
+
+fn read(call: &Call) -> Result<File, Refusal> {
+    let content = call.params.file("file").filter(|content| !content.is_empty());
+    let content = content.ok_or_else(|| Refusal::Other("no file was chosen, or it is empty".to_owned()))?;
+    let encoding = call.params.text("encoding").unwrap_or_default();
+    let text =
+        decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Other(problem.to_string()))?;
+    let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::default() };
+    let users = parse(&text, &form).map_err(|problem| Refusal::Other(problem.to_string()))?;
+    Ok(File { users, format: form })
+}
+
+/// Detects the `/etc/passwd` format, where the first separator is a colon.
+fn is_passwd(text: &str) -> bool {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty() && !line.starts_with('#'));
+    lines.next().is_some_and(|line| {
+        let mark = line.find([':', ',', ';', '\t']).and_then(|index| line.get(index..));
+        mark.is_some_and(|rest| rest.starts_with(':')) && line.split(':').count() >= PASSWD_FIELDS
+    })
+}
+
+fn sample_user(user: &ManagedUser) -> SampleUser {
+    let phone = if user.mobile.is_empty() { &user.phone } else { &user.mobile };
+    SampleUser {
+        name: format!("{} {}", user.givenname, user.surname).trim().to_owned(),
+        login: user.username.clone(),
+        email: user.email.clone(),
+        phone: phone.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn distinguishes_passwd_from_csv() {
+        for (text, expected) in [
+            ("# people\nalice:x:1001:1:Alice,Room 1,,,:/home/alice:/bin/sh\n", true),
+            ("alice,1001,Adams,Alice,a:b:c:d:e:f:g\n", false),
+            ("alice;1001\n", false),
+            ("alice:1001\n", false),
+            ("", false),
+        ] {
+            assert_eq!(is_passwd(text), expected, "{text}");
+        }
+    }
+}

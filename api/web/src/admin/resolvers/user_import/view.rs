@@ -1,0 +1,138 @@
+//! Renders the user import form and its preview.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::resolver_failure::ResolverFailure;
+
+use crate::admin::resolvers::test_result::{Placement, SampleUser, failure, table};
+use crate::admin::resolvers::view::user_count;
+use crate::components::field;
+use crate::components::form::{checkbox, dropdown, hidden};
+
+/// Maximum number of usernames listed per group.
+const MAX_LISTED: usize = 12;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Changes {
+    pub(crate) new: Vec<String>,
+    pub(crate) changed: Vec<String>,
+    pub(crate) removed: Vec<String>,
+    pub(crate) unchanged: u64,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum ImportPreview {
+    Valid {
+        changes: Changes,
+        sample: Vec<SampleUser>,
+        /// Number of users in the file who have a password.
+        passwords: u64,
+    },
+    Invalid(String),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Import<'a> {
+    pub(crate) address: &'a str,
+    pub(crate) is_stored: bool,
+    pub(crate) plaintext_passwords: bool,
+    pub(crate) encoding: &'a str,
+    pub(crate) preview: Option<&'a ImportPreview>,
+    /// Whether the file must be selected again after a full page load.
+    pub(crate) must_reselect_file: bool,
+    pub(crate) placement: &'a Placement,
+    pub(crate) csrf: &'a str,
+}
+
+impl Import<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let encodings = [
+            ("", language.say("Unicode (default)", "Unicode (Standard)")),
+            ("windows-1252", "Windows (windows-1252)"),
+        ];
+        let columns = language.say(
+            "One user per line: username, ID, surname, given name, email, phone, mobile, password. Add a header row \
+             to use a different order. The /etc/passwd format is also supported.",
+            "Ein Benutzer pro Zeile: Benutzername, ID, Nachname, Vorname, E-Mail, Telefon, Handy, Passwort. Mit \
+             einer Kopfzeile ist eine andere Reihenfolge möglich. Auch das Format von /etc/passwd wird unterstützt.",
+        );
+        let file = html! { input.input type="file" name="file" id="file" accept=".csv,.txt,text/*" autofocus[self.must_reselect_file]; };
+        html! {
+            form.question.store method="post" enctype="multipart/form-data" action=(self.address) {
+                (hidden("csrf_token", self.csrf))
+                (field("file", language.say("File with all users", "Datei mit allen Benutzern"), columns, None, &file))
+                (checkbox("passwords_in_plaintext", "true", self.plaintext_passwords, language.say("Passwords are in plain text, not hashed", "Passwörter liegen im Klartext vor")))
+                details open[!self.encoding.is_empty()] {
+                    summary { (language.say("Advanced options", "Erweiterte Optionen")) }
+                    (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &dropdown("encoding", &encodings, self.encoding)))
+                }
+                (self.footer(language))
+            }
+        }
+    }
+
+    /// Renders the preview and the buttons. The script replaces only this part, which preserves the selected file.
+    fn footer(&self, language: Language) -> Markup {
+        let is_valid = matches!(self.preview, Some(ImportPreview::Valid { .. }));
+        html! {
+            div.end #end tabindex="-1" {
+                @match self.preview {
+                    Some(ImportPreview::Valid { changes, sample: first, passwords }) => {
+                        (changes.render(language, *passwords))
+                        @if !first.is_empty() { (table(language, first)) }
+                        @if !self.is_stored { (self.placement.fields(language)) }
+                        @if self.must_reselect_file {
+                            p.problem { (language.say("Select the file again to import it.", "Wählen Sie oben die Datei noch einmal, um sie zu importieren.")) }
+                        }
+                    }
+                    Some(ImportPreview::Invalid(message)) => { (failure(language, &ResolverFailure::other(message))) }
+                    None => {}
+                }
+                div.buttons {
+                    @if is_valid { button.button.main name="action" value="import" { (language.say("Import", "Importieren")) } }
+                    button.button.main[!is_valid] name="action" value="look" data-end="end" {
+                        (if self.preview.is_some() { language.say("Refresh preview", "Neue Vorschau") } else { language.say("Preview", "Vorschau") })
+                    }
+                }
+                @if self.preview.is_none() {
+                    p.soft.small { (language.say("Shows which users would be added, changed or removed. Nothing is imported yet.", "Zeigt, welche Benutzer hinzukommen, geändert oder entfernt werden. Es wird noch nichts importiert.")) }
+                }
+            }
+        }
+    }
+}
+
+impl Changes {
+    fn render(&self, language: Language, passwords: u64) -> Markup {
+        let count = |logins: &[String]| user_count(language, u64::try_from(logins.len()).unwrap_or(u64::MAX));
+        let unchanged = user_count(language, self.unchanged);
+        html! {
+            dl.facts.changes {
+                (group(language, &say!(language, "{0} added", "{0} neu", count(&self.new)), &self.new))
+                (group(language, &say!(language, "{0} changed", "{0} geändert", count(&self.changed)), &self.changed))
+                @if !self.removed.is_empty() {
+                    dt.going { (say!(language, "{0} removed", "{0} entfernt", count(&self.removed))) }
+                    dd {
+                        (names(language, &self.removed))
+                        span.help { (language.say("These users are not in the file. Their tokens are kept, but they can no longer log in.", "Diese Benutzer fehlen in der Datei. Ihre Token bleiben erhalten, eine Anmeldung ist aber nicht mehr möglich.")) }
+                    }
+                }
+                @if self.unchanged > 0 { dt { (unchanged) } dd { (language.say("unchanged", "unverändert")) } }
+                dt { (user_count(language, passwords)) } dd { (language.say("with a password in this file", "mit Passwort in dieser Datei")) }
+            }
+        }
+    }
+}
+
+fn group(language: Language, title: &str, logins: &[String]) -> Markup {
+    html! { @if !logins.is_empty() { dt { (title) } dd { (names(language, logins)) } } }
+}
+
+fn names(language: Language, logins: &[String]) -> String {
+    let visible = logins.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
+    match logins.len().saturating_sub(MAX_LISTED) {
+        0 => visible,
+        more => say!(language, "{visible} and {more} more", "{visible} und {more} weitere"),
+    }
+}

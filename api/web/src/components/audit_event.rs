@@ -1,0 +1,110 @@
+//! Renders audit log entries in readable form.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_ops::audit::labels;
+use tessera_core::audit::reason::FailureReason;
+
+use super::Timestamp;
+use super::status::StatusStyle;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Event {
+    pub(crate) timestamp: Timestamp,
+    pub(crate) kind: EventKind,
+    pub(crate) client: String,
+    pub(crate) serial: String,
+    pub(crate) node: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum EventKind {
+    LoggedIn,
+    Challenged,
+    Failed(FailureReason),
+    /// A rejection that has no reason code, with the detail from the audit log.
+    Refused(String),
+    /// An API call other than a login.
+    Call {
+        path: String,
+        administrator: String,
+        success: bool,
+    },
+}
+
+impl EventKind {
+    pub(crate) const fn style(&self) -> StatusStyle {
+        match self {
+            Self::LoggedIn => StatusStyle::Healthy,
+            Self::Challenged | Self::Call { success: true, .. } => StatusStyle::Off,
+            Self::Failed(_) | Self::Refused(_) | Self::Call { success: false, .. } => StatusStyle::Error,
+        }
+    }
+
+    /// Returns the label, followed by the administrator's name if there is one.
+    pub(crate) fn text(&self, language: Language) -> String {
+        let label = self.label(language);
+        if let Self::Call { administrator: actor, .. } = self
+            && !actor.is_empty()
+        {
+            return format!("{label} ({actor})");
+        }
+        label
+    }
+
+    pub(crate) fn label(&self, language: Language) -> String {
+        let refused = |what: &str| format!("{}: {what}", language.say("Rejected", "Abgelehnt"));
+        let (english, german) = match self {
+            Self::LoggedIn => ("Logged in", "Angemeldet"),
+            Self::Challenged => ("Code requested", "Code angefordert"),
+            Self::Failed(reason) => return labels::reason_label(language, *reason).to_owned(),
+            Self::Refused(detail) => return refused(detail),
+            Self::Call { path, success, .. } => {
+                let label = labels::action_label(language, path).map_or_else(|| path.clone(), str::to_owned);
+                return if *success { label } else { refused(&label) };
+            }
+        };
+        language.say(english, german).to_owned()
+    }
+}
+
+pub(crate) fn list(language: Language, events: &[Event]) -> Markup {
+    html! {
+        ol.events {
+            @for event in events {
+                li {
+                    (event.timestamp.short(language))
+                    span { (event.kind.text(language)) }
+                    @if !event.client.is_empty() { span.soft { (event.client) } }
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn table(language: Language, events: &[Event]) -> Markup {
+    html! {
+        table.table {
+            thead {
+                tr {
+                    th { (language.say("Time", "Zeit")) }
+                    th { (language.say("Event", "Ereignis")) }
+                    th { (language.say("Client", "Client")) }
+                    th { (language.say("Token", "Token")) }
+                    th.end { (language.say("Node", "Knoten")) }
+                }
+            }
+            tbody {
+                @for event in events {
+                    tr {
+                        td.soft { (event.timestamp.long(language)) }
+                        td { (event.kind.style().badge(&event.kind.text(language))) }
+                        td { (event.client) }
+                        td.soft { (event.serial) }
+                        td.end.soft { (event.node) }
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! `/selfservice/link`: the target of one-time enrollment links.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::selfservice::account::ShowAccount;
+use tessera_core::decide::selfservice::enroll::FollowLink;
+use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
+use tessera_core::decide::stored::sessions::SessionKind;
+use tessera_core::decision::Refusal;
+
+use super::context::{self, public_page};
+use super::{enroll, login};
+
+const ACTION: &str = "userservice/link";
+
+/// `ANY /selfservice/link`.
+pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
+    let credential = SessionCredential {
+        kind: SessionKind::Link,
+        secret: call.params.take_secret("key").unwrap_or_default(),
+    };
+    let page = if call.page_request.is_post {
+        redeem(&mut call, credential).await
+    } else {
+        landing_page(&call, credential).await
+    };
+    if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = page {
+        return public_page(&call, &|viewer, login_page| {
+            login::view::invalid_link(viewer, login_page.helpdesk.as_deref())
+        })
+        .await;
+    }
+    page
+}
+
+async fn landing_page(call: &Call, credential: SessionCredential) -> Result<Reply, Failure> {
+    let account = call.run_as(ACTION, InSession(credential.clone(), ShowAccount)).await?;
+    if account.tokens.is_empty() {
+        return Err(context::refused(Refusal::NoSession));
+    }
+    public_page(call, &|viewer, _| login::view::link(viewer, &account.user.login, credential.secret.expose()))
+        .await
+}
+
+async fn redeem(call: &mut Call, credential: SessionCredential) -> Result<Reply, Failure> {
+    let (issued, enrolled) = call.run_as(ACTION, InSession(credential, FollowLink)).await?;
+    call.attach_session(SessionKind::Portal, &issued);
+    let reply = enroll::handler::setup_page(call, &enrolled, None).await?;
+    Ok(call.with_portal_cookie(reply, Some(&issued)))
+}
+
+/// `GET /selfservice/ready`.
+pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
+    public_page(&call, &|viewer, _| login::view::ready(viewer)).await
+}

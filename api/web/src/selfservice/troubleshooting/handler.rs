@@ -1,0 +1,116 @@
+//! `/selfservice/lost`, `moved`, `refused` and `pin`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
+use tessera_core::decide::selfservice::verify_factor::responds_out_of_band;
+use tessera_core::policy::catalogue::selfservice::{DISABLE, RESYNC};
+use tessera_core::record::{SessionStage, TokenType};
+
+use super::view;
+use crate::components::Icon;
+use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require};
+use crate::selfservice::layout::FormError;
+use crate::selfservice::second_factor;
+use crate::selfservice::token::view::TokenCard;
+
+/// Returns true if the token has a clock or counter that can get out of sync.
+pub(crate) const fn can_drift(token: &OwnToken) -> bool {
+    matches!(token.token_type, TokenType::Hmac | TokenType::Totp)
+}
+
+impl PortalContext {
+    pub(crate) fn may_resync(&self) -> bool {
+        self.account.may(&RESYNC)
+            && self.account.tokens.iter().any(|token| token.is_finished() && can_drift(token))
+    }
+
+    /// Returns the app tokens that can be replaced on a new phone.
+    pub(crate) fn phones(&self, call: &Call) -> Vec<TokenCard> {
+        let mut methods = self.token_cards(call, &|token| {
+            self.account.may_replace(token) && (can_drift(token) || responds_out_of_band(token.token_type))
+        });
+        methods.retain(|method| method.kind().icon == Icon::Phone);
+        methods
+    }
+}
+
+/// `GET /selfservice/lost`.
+pub(crate) async fn lost(call: Call) -> Result<Reply, Failure> {
+    let portal = PortalContext::open(&call).await?;
+    require(portal.account.may(&DISABLE))?;
+    let mut methods = portal.token_cards(&call, &|token| token.row.active);
+    methods.sort_by_key(|method| method.kind().icon != Icon::Phone);
+    Ok(portal.page(&call, &view::lost(portal.viewer(), &methods)))
+}
+
+/// `GET /selfservice/moved`.
+pub(crate) async fn new_phone(call: Call) -> Result<Reply, Failure> {
+    let portal = PortalContext::open(&call).await?;
+    let phones = portal.phones(&call);
+    require(!phones.is_empty())?;
+    Ok(portal.page(&call, &view::new_phone(portal.viewer(), &phones)))
+}
+
+/// `ANY /selfservice/refused`.
+pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
+    let portal = PortalContext::open_at_stage(&call, SessionStage::Password).await?;
+    require(portal.may_resync())?;
+    let is_submitted = form_action(&call) == "mend";
+    if is_submitted {
+        let [first, second] = ["otp", "second"].map(|name| call.params.take_secret(name).unwrap_or_default());
+        if call
+            .run_in_session("resync", ChangeToken { serial: None, change: Change::ResyncAny(first, second) })
+            .await?
+        {
+            return Ok(if portal.account.stage == SessionStage::Complete {
+                redirect_home("mend")
+            } else {
+                see_other("/selfservice/confirm?did=mend")
+            });
+        }
+    }
+    let tokens: Vec<&OwnToken> = portal.account.tokens.iter().filter(|token| can_drift(token)).collect();
+    let content = view::resync(
+        portal.viewer(),
+        &portal.token_cards(&call, &can_drift),
+        second_factor::handler::common_digits(&tokens),
+        is_submitted.then_some(&FormError::ResyncFailed),
+    );
+    Ok(portal.page(&call, &content).outcome(if call.page_request.is_post {
+        ReplyOutcome::Rejected
+    } else {
+        ReplyOutcome::Ok
+    }))
+}
+
+/// `ANY /selfservice/pin`.
+pub(crate) async fn pin(mut call: Call) -> Result<Reply, Failure> {
+    let portal = PortalContext::open(&call).await?;
+    require(portal.account.pin_rule.is_some())?;
+    portal.require_fresh_factor()?;
+    let [pin, confirmation] = ["pin", "again"].map(|name| call.params.take_secret(name).unwrap_or_default());
+    let problem = match form_action(&call).as_str() {
+        "pin" if pin != confirmation => Some(FormError::PinMismatch),
+        "pin" => {
+            match call
+                .run_in_session("setpin", ChangeToken { serial: None, change: Change::AllPins(pin) })
+                .await
+            {
+                Ok(is_set) => return require(is_set).map(|()| redirect_home("pin")),
+                Err(failure) => Some(form_error(failure)?),
+            }
+        }
+        _ => None,
+    };
+    Ok(portal.page(
+        &call,
+        &crate::selfservice::pin::render(
+            &portal.account.pin_rule.clone().unwrap_or_default(),
+            portal.viewer(),
+            problem.as_ref(),
+        ),
+    ))
+}

@@ -1,0 +1,80 @@
+//! `/selfservice/try/{serial}`: tests a token, or completes its enrollment.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::selfservice::enroll::EnrollmentStep;
+use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
+use tessera_core::record::{SessionStage, TokenType};
+
+use super::context::{PortalContext, form_action, form_error, redirect_home};
+use super::layout::FormError;
+use super::second_factor::handler::Step;
+use super::{enroll, second_factor, troubleshooting};
+
+/// `ANY /selfservice/try/{serial}`.
+pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
+    let portal = PortalContext::open_at_stage(&call, SessionStage::Invited).await?;
+    let (token, action) = (portal.token(call.path_param("serial"))?, form_action(&call));
+    let serial = Some(token.row.serial.to_string());
+    let lacks_passkey = token.token_type == TokenType::Fido2 && !token.is_finished();
+    let problem = match action.as_str() {
+        "register" => {
+            let (attestation, pin) =
+                (call.params.owned("attestationResponse"), call.params.take_secret("pin"));
+            match call
+                .run_in_session(
+                    "fido2_activate_finish",
+                    EnrollmentStep::Register { serial: serial.clone(), attestation, pin },
+                )
+                .await
+            {
+                Ok(_) => return Ok(success_redirect(&call, &portal, token)),
+                Err(failure) => Some(form_error(failure)?),
+            }
+        }
+        "renew" => None,
+        "ask" if lacks_passkey => None,
+        _ => return continue_setup(&mut call, &portal, token, &action).await,
+    };
+    let enrolled = call.run_in_session("enroll", EnrollmentStep::Renew(serial)).await?;
+    enroll::handler::setup_page(&mut call, &enrolled, problem).await
+}
+
+/// Runs one verification step and renders the result.
+pub(crate) async fn continue_setup(
+    call: &mut Call,
+    portal: &PortalContext,
+    token: &OwnToken,
+    action: &str,
+) -> Result<Reply, Failure> {
+    let step = match action {
+        "ask" if second_factor::handler::is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
+        _ => second_factor::handler::step(call, VerifyPurpose::Test, action, Some(token)).await?,
+    };
+    let Step::Prompt(open, problem) = step else { return Ok(success_redirect(call, portal, token)) };
+    let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
+    // The step may have set the PIN.
+    let portal = if token.is_pending {
+        &PortalContext::open_at_stage(call, SessionStage::Invited).await?
+    } else {
+        portal
+    };
+    let token = portal.token(token.row.serial.as_str())?;
+    let may_renew = token.is_pending
+        && (troubleshooting::handler::can_drift(token) || second_factor::handler::is_unpaired(token));
+    let content = portal.token_card(call, token).verify_page(
+        portal.viewer(),
+        &portal.factor_form(call, token, open, problem),
+        may_renew,
+    );
+    Ok(portal.page(call, &content).outcome(outcome))
+}
+
+fn success_redirect(call: &Call, portal: &PortalContext, token: &OwnToken) -> Reply {
+    if portal.account.stage == SessionStage::Invited {
+        return call.with_portal_cookie(see_other("/selfservice/ready"), None);
+    }
+    redirect_home(if token.is_finished() { "try" } else { "add" })
+}

@@ -1,0 +1,120 @@
+//! `tessera audit verify --file`: verify an exported audit log offline.
+
+use std::fs::File;
+use std::io::{BufRead as _, BufReader};
+use std::path::Path;
+
+use anyhow::Context as _;
+use serde::{Deserialize, Serialize};
+use tessera_core::audit::HistoryRow;
+use tessera_node::audit::ExportVerifier;
+use tessera_node::audit::signing::PublicKey;
+use tessera_node::store::HistoryHead;
+
+use crate::exit::CheckFailed;
+use crate::output::{self, Format};
+
+/// Anyone can recompute the hashes, so a chain without a signature proves nothing.
+const UNSIGNED_ERROR: &str =
+    "no row is signed: the signatures were removed, or the cluster had not signed any rows yet; export again";
+
+/// A position in the exported chain.
+#[derive(Deserialize)]
+struct ChainPosition {
+    number: u64,
+    hash: String,
+}
+
+/// The first line of an export: the chain position that precedes its rows.
+#[derive(Deserialize)]
+struct ExportHeader {
+    before: ChainPosition,
+}
+
+/// An exported row with its position in the chain.
+#[derive(Deserialize)]
+struct ExportedRow {
+    #[serde(flatten)]
+    position: ChainPosition,
+    row: HistoryRow,
+}
+
+#[derive(Serialize)]
+struct Verification {
+    ok: bool,
+    /// The last valid row.
+    last: u64,
+    signatures: u64,
+    /// The last row covered by a signature.
+    signed: u64,
+    fault: Option<String>,
+}
+
+impl ChainPosition {
+    fn read(&self) -> anyhow::Result<HistoryHead> {
+        let byte = |at: usize| u8::from_str_radix(self.hash.get(at * 2..at * 2 + 2)?, 16).ok();
+        let bytes: Option<Vec<u8>> = (0..32).map(byte).collect();
+        let hash = bytes.and_then(|bytes| bytes.try_into().ok()).filter(|_| self.hash.len() == 64);
+        let hash = hash.with_context(|| format!("row {} has no SHA-256 hash", self.number))?;
+        Ok(HistoryHead { number: self.number, hash })
+    }
+}
+
+pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<()> {
+    let pem = std::fs::read_to_string(key).with_context(|| format!("cannot read {}", key.display()))?;
+    let key = PublicKey::from_pem(pem.trim_start_matches('\u{feff}')).with_context(|| {
+        format!("{} is not an Ed25519 public key; export one with `tessera audit key`", key.display())
+    })?;
+    let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let mut lines = BufReader::new(file).lines();
+    // Editors may add a byte order mark and trailing blank lines when they save the file.
+    let first = lines.next().transpose()?.unwrap_or_default();
+    let head: ExportHeader = serde_json::from_str(first.trim_start_matches('\u{feff}'))
+        .with_context(|| format!("{} was not written by `tessera audit export`", path.display()))?;
+    let mut verifier = ExportVerifier::new(head.before.read()?, key);
+    let (mut error, mut last_event) = (None, 0);
+    for (number, line) in (2_u64..).zip(lines) {
+        let line = line?;
+        if line.trim().is_empty() {
+            continue;
+        }
+        let line: ExportedRow =
+            serde_json::from_str(&line).with_context(|| format!("cannot parse line {number}"))?;
+        let position = line.position.read()?;
+        if let Err(violation) = verifier.add(position.number, &line.row, &position.hash) {
+            error = Some(violation.to_string());
+            break;
+        }
+        if !matches!(line.row, HistoryRow::Seal(_)) {
+            last_event = position.number;
+        }
+    }
+    let (signatures, signed) = verifier.signed();
+    // A signature for the row before the export covers none of the rows in it.
+    let error = error.or_else(|| (signed <= head.before.number).then(|| UNSIGNED_ERROR.to_owned()));
+    let outcome =
+        Verification { ok: error.is_none(), last: verifier.last(), signatures, signed, fault: error };
+    print(&outcome, last_event, format)?;
+    match outcome.ok {
+        true => Ok(()),
+        false => Err(CheckFailed("verification of the exported audit log failed".to_owned()).into()),
+    }
+}
+
+/// `last_event` is the last row that is not a signature itself.
+fn print(outcome: &Verification, last_event: u64, format: Format) -> anyhow::Result<()> {
+    if format == Format::Json {
+        return output::json(outcome);
+    }
+    let Verification { last, signatures, signed, fault: error, .. } = outcome;
+    if let Some(error) = error {
+        output::line(error);
+    }
+    output::line(&format!("good up to row {last}, signed up to row {signed} by {signatures} signatures"));
+    if *signed < last_event && error.is_none() {
+        output::line(&format!(
+            "rows after row {signed} are unsigned and may have been modified; export the log again"
+        ));
+    }
+    Ok(())
+}

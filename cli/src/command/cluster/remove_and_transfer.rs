@@ -1,0 +1,195 @@
+//! `tessera cluster remove`, `leave` and `transfer-leadership`.
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::Args;
+use serde_json::json;
+use tessera_client::{Client, ClientError, ClusterStatus};
+use tokio::time::{Instant, sleep};
+
+use super::progress::{self, Poll, quorum_summary, status};
+use crate::command::connection::Connection;
+use crate::command::prompt::Confirmation;
+use crate::exit::UsageError;
+use crate::output;
+
+/// Default time to wait for a change, in seconds.
+pub(super) const WAIT_SECONDS: u64 = 120;
+/// Delay before retrying an idempotent request that no leader accepted.
+const RETRY_DELAY: Duration = Duration::from_millis(300);
+/// How long to keep retrying while there is no leader.
+const NO_LEADER_TIMEOUT: Duration = Duration::from_secs(15);
+
+#[derive(Args, Debug)]
+pub(crate) struct Remove {
+    /// ID of the node to remove
+    #[arg(value_name = "ID")]
+    node: u64,
+    /// Seconds to wait for the removal
+    #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
+    wait: u64,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Leave {
+    /// Seconds to wait for the removal
+    #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
+    wait: u64,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct TransferLeadership {
+    /// ID of the new leader [default: the voter with the most complete log]
+    #[arg(value_name = "ID")]
+    node: Option<u64>,
+}
+
+/// Sends an idempotent request, retrying while there is no leader to accept it.
+pub(super) async fn retry_until_leader<T>(
+    request: impl AsyncFn() -> Result<T, ClientError>,
+) -> Result<T, ClientError> {
+    let deadline = Instant::now() + NO_LEADER_TIMEOUT;
+    loop {
+        match request().await {
+            Err(
+                ClientError::Status { code: 503 } | ClientError::Broken { .. } | ClientError::Connect { .. },
+            ) if Instant::now() < deadline => sleep(RETRY_DELAY).await,
+            other => return other,
+        }
+    }
+}
+
+impl Remove {
+    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
+        let connected = connection.connect().await?;
+        let client = &connected.client;
+        self.confirmation.confirm(&removal_prompt(self.node))?;
+        retry_until_leader(async || client.cluster_remove(self.node).await).await?;
+        let final_status = wait_for_removal(client, self.node, Duration::from_secs(self.wait)).await?;
+        report(connection, self.node, &final_status)?;
+        connected.finish()
+    }
+}
+
+impl Leave {
+    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
+        let urls = connection.urls()?;
+        let [_] = urls.as_slice() else {
+            return Err(UsageError(
+                "leave requires exactly one --url: the URL of the node to remove".to_owned(),
+            )
+            .into());
+        };
+        let connected = connection.connect().await?;
+        let before = connected.client.cluster_status().await?;
+        let own_id = before.node.context("the server did not report its node ID")?;
+        self.confirmation.confirm(&removal_prompt(own_id))?;
+        let own_id = own_id.to_string();
+        let others = before.nodes.iter().filter(|node| node.id != own_id && node.reachable);
+        let others: Vec<String> =
+            others.map(|node| node.api_url.clone()).filter(|url| !url.is_empty()).collect();
+        let node = retry_until_leader(async || connected.client.cluster_leave().await).await?;
+        let others = connection.with_session(&others, connected.client.session())?;
+        let final_status = wait_for_removal(&others, node, Duration::from_secs(self.wait)).await?;
+        report(connection, node, &final_status)?;
+        connected.finish()
+    }
+}
+
+/// Returns the confirmation prompt. It stresses that removal is permanent, since `leave` is reversible in
+/// other systems.
+fn removal_prompt(node: impl Display) -> String {
+    format!("Permanently remove node {node}? For maintenance, just stop it.")
+}
+
+fn report(connection: &Connection, node: u64, after: &ClusterStatus) -> anyhow::Result<()> {
+    let text = format!("node {node} removed; {}", quorum_summary(after));
+    output::result(connection.format(), &text, &json!({ "removed": node, "tolerates": after.tolerates }))
+}
+
+/// Waits until a node is no longer a member.
+pub(super) async fn wait_for_removal(
+    client: &Client,
+    node: u64,
+    limit: Duration,
+) -> anyhow::Result<ClusterStatus> {
+    let id = node.to_string();
+    progress::wait(&format!("the removal of node {node}"), limit, async || {
+        let Some(status) = status(client).await? else {
+            return Ok(Poll::Pending("waiting for a leader".to_owned()));
+        };
+        let Some(member) = status.nodes.iter().find(|other| other.id == id) else {
+            return Ok(Poll::Done(status));
+        };
+        Ok(Poll::Pending(if !member.hindrance.is_empty() {
+            format!("node {node} cannot be removed yet: {}", member.hindrance)
+        } else if member.role == "leader" {
+            format!("node {node} is transferring leadership")
+        } else {
+            format!("removing node {node}")
+        }))
+    })
+    .await
+}
+
+impl TransferLeadership {
+    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
+        let connected = connection.connect().await?;
+        let client = &connected.client;
+        let target = match self.node {
+            Some(node) => node,
+            None => best_successor(&client.cluster_status().await?)?,
+        };
+        output::note(&format!("transferring leadership to node {target}"));
+        let milliseconds = retry_until_leader(async || client.cluster_transfer(target).await).await?;
+        let text = format!("node {target} became leader after {milliseconds} ms");
+        let value = json!({ "leader": target, "milliseconds": milliseconds });
+        output::result(connection.format(), &text, &value)?;
+        connected.finish()
+    }
+}
+
+/// Picks the reachable follower with the most complete log.
+fn best_successor(status: &ClusterStatus) -> anyhow::Result<u64> {
+    let candidates = status.nodes.iter().filter(|node| node.voter && node.reachable && node.role != "leader");
+    let best = candidates.min_by_key(|node| node.lag.unwrap_or(i64::MAX));
+    let best = best.context("cannot transfer leadership: no other voter is reachable")?;
+    best.id.parse().context("the server reported a non-numeric node ID")
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_client::NodeStatus;
+
+    use super::*;
+
+    #[test]
+    fn the_follower_with_the_most_complete_log_is_chosen() {
+        let node = |id: &str, role: &str, lag| NodeStatus {
+            id: id.to_owned(),
+            role: role.to_owned(),
+            voter: role != "learner",
+            reachable: true,
+            lag: Some(lag),
+            ..NodeStatus::default()
+        };
+        let nodes = vec![
+            node("1", "leader", 0),
+            node("2", "follower", 7),
+            node("3", "follower", 2),
+            node("4", "learner", 0),
+        ];
+        let mut status = ClusterStatus { nodes, ..ClusterStatus::default() };
+        assert_eq!(best_successor(&status).unwrap(), 3);
+        status.nodes[2].reachable = false;
+        assert_eq!(best_successor(&status).unwrap(), 2);
+        status.nodes.truncate(1);
+        assert!(best_successor(&status).is_err());
+    }
+}

@@ -1,0 +1,96 @@
+//! Warns that the first policy in a scope revokes the permissions of all administrators it does not name.
+
+use tessera_client::{Client, Policy, PolicyFilter};
+use tessera_core::policy::Scope;
+
+/// Scopes in which administrators are unrestricted until a policy exists. For `system`, the server itself
+/// prevents a lockout.
+const UNRESTRICTED_BY_DEFAULT: [Scope; 6] =
+    [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::ReportingAccess, Scope::Tools];
+
+/// Returns a warning if setting this policy restricts administrators who were unrestricted.
+pub(super) async fn warning(client: &Client, policy: &Policy) -> Option<String> {
+    // Write access to policies implies read access. If listing fails anyway, skip the warning.
+    let existing = client.list_policies(&PolicyFilter::default()).await.ok()?;
+    let login = client.session().map(|session| session.user);
+    text(policy, &existing, login.as_deref().unwrap_or("LOGIN"))
+}
+
+fn text(policy: &Policy, existing: &[Policy], login: &str) -> Option<String> {
+    let Policy { scope, action, realm, user, client, time, .. } = policy;
+    let is_admin_scope = |scope: &str| UNRESTRICTED_BY_DEFAULT.iter().any(|open| open.name() == scope);
+    let keeps_full_access = [action, realm, client].iter().all(|field| field.trim() == "*")
+        && time.is_empty()
+        && user.split(',').any(|user| ["*", login].contains(&user.trim()));
+    if !policy.active
+        || !is_admin_scope(scope)
+        || keeps_full_access
+        || existing.iter().any(|existing| existing.scope == *scope)
+    {
+        return None;
+    }
+    // The first administrative policy also restricts the `cluster` scope.
+    let restricts_cluster = *scope != Scope::Cluster.name()
+        && !existing.iter().any(|existing| is_admin_scope(&existing.scope) || existing.scope == "system");
+    let restricted_scopes =
+        std::iter::once(scope.as_str()).chain(restricts_cluster.then_some(Scope::Cluster.name()));
+    let mut text = format!(
+        "This is the first policy in scope {scope}. Administrators can now do only what policies allow \
+         in this scope{}. To keep full access, run:",
+        if restricts_cluster { " and in scope cluster" } else { "" }
+    );
+    for scope in restricted_scopes {
+        let name = scope.replace('.', "_");
+        text.push_str(&format!(
+            "\n  tessera policy set root_{name} --scope {scope} --action '*' --admin {login}"
+        ));
+    }
+    Some(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn policy(scope: &str, action: &str, realm: &str, user: &str) -> Policy {
+        Policy {
+            scope: scope.to_owned(),
+            action: action.to_owned(),
+            realm: realm.to_owned(),
+            user: user.to_owned(),
+            client: "*".to_owned(),
+            active: true,
+            ..Policy::default()
+        }
+    }
+
+    #[test]
+    fn no_warning_if_the_administrator_keeps_all_rights() {
+        let helpdesk = policy("admin", "enable", "*", "eve");
+        for (new, existing) in [
+            (policy("admin", "*", "*", "*"), vec![]),
+            (policy("admin", "*", "*", "eve, admin"), vec![]),
+            (policy("authentication", "otppin=1", "*", "*"), vec![]),
+            (Policy { active: false, ..helpdesk.clone() }, vec![]),
+            (helpdesk.clone(), vec![policy("admin", "*", "*", "admin")]),
+        ] {
+            assert_eq!(text(&new, &existing, "admin"), None, "{new:?}");
+        }
+        for new in [helpdesk, policy("admin", "*", "office", "*"), policy("admin", "*", "*", "eve, !admin")] {
+            assert!(text(&new, &[], "admin").is_some(), "{new:?}");
+        }
+    }
+
+    #[test]
+    fn the_warning_has_a_command_for_each_restricted_scope() {
+        let commands = |existing: &[Policy]| -> Vec<String> {
+            let text = text(&policy("reporting.access", "show", "*", "eve"), existing, "admin").unwrap();
+            text.lines().skip(1).map(str::to_owned).collect()
+        };
+        let own =
+            "  tessera policy set root_reporting_access --scope reporting.access --action '*' --admin admin";
+        let cluster = "  tessera policy set root_cluster --scope cluster --action '*' --admin admin";
+        assert_eq!(commands(&[]), [own, cluster]);
+        assert_eq!(commands(&[policy("system", "*", "*", "admin")]), [own], "already restricted");
+    }
+}

@@ -1,0 +1,303 @@
+//! `tessera token enable`, `disable`, `remove`, `reset` and `unassign`, for one token, a user's tokens or a
+//! filter.
+
+use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
+
+use clap::Args;
+use serde_json::json;
+use tessera_client::{Client, ClientError, ShowRequest, TokenSelector, UserRef};
+
+use super::batch_runner::{self, LISTED_MAX, print_changed, tokens};
+use super::{OwnerOptions, TYPES};
+use crate::command::prompt;
+use crate::command::token_search::{self, FoundTokens};
+use crate::exit::UsageError;
+use crate::output::{self, Format};
+
+/// The API error code for an unknown serial.
+const UNKNOWN_SERIAL: i64 = 1102;
+
+/// Returns the examples for a command's help.
+pub(super) fn examples(command: &str) -> String {
+    format!(
+        "Examples:
+  tessera token {command} OATH0001
+  tessera token {command} --owner alice --realm demo
+  tessera token {command} --filter imported --realm demo --dry-run
+  tessera token {command} 'OATH*' --type hmac --yes"
+    )
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Change {
+    Enable,
+    Disable,
+    Remove,
+    Reset,
+    Unassign,
+}
+
+impl Change {
+    /// Returns the past participle used in messages and as the JSON key.
+    const fn past_participle(self) -> &'static str {
+        match self {
+            Self::Enable => "enabled",
+            Self::Disable => "disabled",
+            Self::Remove => "removed",
+            Self::Reset => "reset",
+            Self::Unassign => "unassigned",
+        }
+    }
+
+    async fn request(self, client: &Client, selection: &TokenSelector) -> Result<u64, ClientError> {
+        match self {
+            Self::Enable => client.enable_tokens(selection).await,
+            Self::Disable => client.disable_tokens(selection).await,
+            Self::Remove => client.remove_tokens(selection).await,
+            Self::Reset => client.reset_tokens(selection).await,
+            Self::Unassign => {
+                client.unassign_token(selection.serial.as_deref().unwrap_or_default()).await.map(|()| 1)
+            }
+        }
+    }
+
+    /// Changes one token, retrying while the cluster is unreachable. All changes are idempotent, except that
+    /// a retried removal finds the token gone if the first response was lost.
+    async fn with_retries(self, client: &Client, serial: &str) -> Result<(), ClientError> {
+        let selection = &TokenSelector::serial(serial);
+        batch_runner::with_retries(|attempt| async move {
+            match self.request(client, selection).await {
+                Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if self == Self::Remove && attempt > 1 => {
+                    Ok(())
+                }
+                result => result.map(drop),
+            }
+        })
+        .await
+    }
+}
+
+/// The options that select the tokens to change.
+#[derive(Args, Debug)]
+pub(crate) struct Selection {
+    /// Serial number; `*` is a wildcard
+    #[arg(required_unless_present_any = ["owner", "filter", "token_type", "realm"], conflicts_with = "owner")]
+    serial: Option<String>,
+    #[command(flatten)]
+    owner: OwnerOptions,
+    /// Select tokens with this text in their serial, type, description or owner
+    #[arg(long, value_name = "TEXT")]
+    filter: Option<String>,
+    /// Select tokens of this type
+    #[arg(long = "type", value_name = "TYPE", value_parser = TYPES, hide_possible_values = true)]
+    token_type: Option<String>,
+    /// List the selected tokens without changing them
+    #[arg(long)]
+    dry_run: bool,
+    /// Skip the confirmation prompt for bulk changes
+    #[arg(long, short)]
+    yes: bool,
+}
+
+impl Selection {
+    /// Whether the tokens have to be listed before they are changed.
+    fn needs_listing(&self, change: Change) -> bool {
+        // A removal cannot be undone, so an interactive user sees the owner's tokens first.
+        let needs_confirmation =
+            change == Change::Remove && self.owner.owner.is_some() && !self.yes && prompt::is_interactive();
+        needs_confirmation || self.dry_run || self.is_filter(change)
+    }
+
+    /// Returns true if the selection is a filter that the server's change endpoints cannot evaluate.
+    fn is_filter(&self, change: Change) -> bool {
+        let is_pattern = |text: &Option<String>| text.as_deref().is_some_and(|text| text.contains('*'));
+        let has_exact_target =
+            self.serial.is_some() || (self.owner.owner.is_some() && change != Change::Unassign);
+        self.filter.is_some()
+            || (self.serial.is_some() && self.owner.realm.is_some())
+            || self.token_type.is_some()
+            || is_pattern(&self.serial)
+            || is_pattern(&self.owner.owner)
+            || !has_exact_target
+    }
+
+    pub(super) async fn run(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
+        if self.needs_listing(change) {
+            return self.list_and_apply(client, format, change).await;
+        }
+        self.run_directly(client, format, change).await
+    }
+
+    async fn run_directly(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
+        let suffix = if self.blocked_user(change).is_some() {
+            "; the user's sessions and links, if any, were revoked"
+        } else {
+            ""
+        };
+        let selection = TokenSelector { serial: self.serial, user: self.owner.user() };
+        let changed = change.request(client, &selection).await?;
+        anyhow::ensure!(changed > 0, "no token {}{suffix}", change.past_participle());
+        print_changed(format, change.past_participle(), changed)
+    }
+
+    /// Returns the user who loses all tokens through this command. Their sessions must end even if they have
+    /// no active token.
+    fn blocked_user(&self, change: Change) -> Option<UserRef> {
+        let removes_access = matches!(change, Change::Disable | Change::Remove | Change::Unassign);
+        // `is_filter` is always true for `Unassign` here, so classify the selection as for `Remove`.
+        self.owner.user().filter(|_| {
+            removes_access && !self.dry_run && self.serial.is_none() && !self.is_filter(Change::Remove)
+        })
+    }
+
+    async fn list_and_apply(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
+        let serials = self.list(client, change).await?;
+        let blocked = self.blocked_user(change);
+        if serials.is_empty()
+            && let Some(user) = &blocked
+        {
+            if change != Change::Unassign {
+                return self.run_directly(client, format, change).await;
+            }
+            end_sessions(client, user).await;
+        }
+        anyhow::ensure!(!serials.is_empty(), "no tokens match, none {}", change.past_participle());
+        if self.dry_run {
+            return match format {
+                Format::Json => output::json(&json!({ "dry_run": true, "tokens": serials })),
+                Format::Text => {
+                    serials.iter().for_each(|serial| output::line(serial));
+                    output::note(&format!("{} would be {}", tokens(serials.len()), change.past_participle()));
+                    Ok(())
+                }
+            };
+        }
+        if !self.yes && !confirm_change(&serials, change)? {
+            anyhow::bail!("cancelled; nothing was changed");
+        }
+        match &blocked {
+            Some(user) if change == Change::Unassign => end_sessions(client, user).await,
+            Some(user) => {
+                let selection = TokenSelector { serial: None, user: Some(user.clone()) };
+                let changed = usize::try_from(change.request(client, &selection).await?)?;
+                return batch_runner::report(format, change.past_participle(), changed, &Vec::new());
+            }
+            None => {}
+        }
+        let total = serials.len();
+        let changed = |serial: String| {
+            let client = client.clone();
+            async move { change.with_retries(&client, &serial).await }
+        };
+        let failed = batch_runner::run_all(serials.into_iter().collect(), String::clone, changed).await;
+        batch_runner::report(format, change.past_participle(), total, &failed)
+    }
+
+    /// Returns the serials of the matching tokens.
+    async fn list(&self, client: &Client, change: Change) -> anyhow::Result<BTreeSet<String>> {
+        if !self.is_filter(change) {
+            // List exactly the tokens that the change request would select.
+            let selection = TokenSelector { serial: self.serial.clone(), user: self.owner.user() };
+            let found = client.selected_tokens(&selection).await?;
+            return Ok(found.into_iter().map(|row| row.serial).collect());
+        }
+        let has_type =
+            |found: &str| self.token_type.as_deref().is_none_or(|kind| kind.eq_ignore_ascii_case(found));
+        let request = ShowRequest {
+            serial: self.serial.clone(),
+            user: self.owner.owner.clone(),
+            realm: self.owner.realm.clone(),
+            ..ShowRequest::default()
+        };
+        if let Some(text) = self.filter.as_deref().filter(|text| !token_search::is_keyword(text)) {
+            let FoundTokens { tokens, owner_search_error } =
+                token_search::search(client, &request, text).await?;
+            if let Some(problem) = owner_search_error {
+                let text = format!("nothing was changed: failed to search owner logins for '{text}'");
+                return Err(anyhow::Error::from(problem).context(text));
+            }
+            return Ok(tokens
+                .into_iter()
+                .filter(|row| has_type(&row.token_type))
+                .map(|row| row.serial)
+                .collect());
+        }
+        let request = ShowRequest { filter: self.filter.clone(), ..request };
+        let mut serials = BTreeSet::new();
+        token_search::for_each(client, &request, |row| {
+            if has_type(&row.token_type) {
+                serials.insert(row.serial);
+            }
+        })
+        .await?;
+        Ok(serials)
+    }
+}
+
+/// Ends the sessions of a user whose tokens are being unassigned, since `/admin/unassign` takes no user.
+///
+/// Unassigning an active token also ends the sessions, so a failure here, such as a missing permission, is
+/// only reported.
+async fn end_sessions(client: &Client, user: &UserRef) {
+    if let Err(problem) = client.end_sessions(user).await {
+        output::note(&format!("failed to end the sessions of {}: {problem}", user.login));
+    }
+}
+
+/// Asks for confirmation. Without a terminal, fails and asks for `--yes`.
+fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<bool> {
+    let number = tokens(serials.len());
+    if !std::io::stdin().is_terminal() {
+        let text = format!(
+            "{number} would be {}; confirm with --yes, or list them with --dry-run",
+            change.past_participle()
+        );
+        return Err(UsageError(text).into());
+    }
+    let mut preview: Vec<&str> = serials.iter().take(LISTED_MAX).map(String::as_str).collect();
+    if serials.len() > LISTED_MAX {
+        preview.push("…");
+    }
+    output::note(&format!("{number}: {}", preview.join(" ")));
+    prompt::ask_yes_no(&format!("{number} will be {}. Continue?", change.past_participle()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn selection(serial: Option<&str>, owner: Option<&str>) -> Selection {
+        let owner = OwnerOptions { owner: owner.map(str::to_owned), realm: None };
+        let serial = serial.map(str::to_owned);
+        Selection { serial, owner, filter: None, token_type: None, dry_run: false, yes: false }
+    }
+
+    #[test]
+    fn revoking_all_of_a_users_tokens_blocks_the_user() {
+        let alice = || selection(None, Some("alice"));
+        for change in [Change::Disable, Change::Remove, Change::Unassign] {
+            assert!(alice().blocked_user(change).is_some());
+            assert!(selection(None, Some("a*")).blocked_user(change).is_none());
+            assert!(Selection { dry_run: true, ..alice() }.blocked_user(change).is_none());
+            assert!(
+                Selection { token_type: Some("sms".to_owned()), ..alice() }.blocked_user(change).is_none()
+            );
+        }
+        assert!(alice().blocked_user(Change::Reset).is_none());
+    }
+
+    #[test]
+    fn only_exact_selections_skip_the_listing() {
+        let is_exact = |selection: Selection| !selection.needs_listing(Change::Disable);
+        assert!(is_exact(selection(Some("A"), None)) && is_exact(selection(None, Some("alice"))));
+        assert!(!is_exact(selection(Some("A*"), None)) && !is_exact(selection(None, Some("a*"))));
+        assert!(!is_exact(selection(None, None)), "a realm-only selection needs a listing");
+        assert!(!is_exact(Selection { dry_run: true, ..selection(Some("A"), None) }));
+        assert!(!is_exact(Selection { filter: Some("x".to_owned()), ..selection(Some("A"), None) }));
+        assert!(
+            selection(None, Some("alice")).needs_listing(Change::Unassign),
+            "the server takes one serial"
+        );
+    }
+}

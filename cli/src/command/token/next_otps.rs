@@ -1,0 +1,45 @@
+//! `tessera token otp`: upcoming OTPs of a token.
+
+use clap::Args;
+use serde_json::{Value, json};
+use tessera_client::{Client, ClientError};
+
+use crate::output::{self, Format};
+
+#[derive(Args, Debug)]
+pub(crate) struct Otp {
+    /// Serial number
+    serial: String,
+    /// Number of OTPs to show; a policy may set a lower limit
+    #[arg(long, short = 'n', value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+    count: u32,
+}
+
+impl Otp {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let values = match client.next_otps(&self.serial, self.count).await {
+            Err(ClientError::Status { code: 404 }) => anyhow::bail!(
+                "OTP retrieval is disabled: `gettoken` is in the servers' http.disabled_controllers; \
+                 see docs/tokens.md"
+            ),
+            result => result?,
+        };
+        anyhow::ensure!(
+            !values.is_empty(),
+            "no policy in scope gettoken allows you to retrieve OTPs for this token"
+        );
+        match format {
+            Format::Json => {
+                let row = |value: &tessera_client::DueOtp| json!({ "due": value.due, "time": value.time, "otp": value.otp.expose() });
+                output::json(&values.iter().map(row).collect::<Vec<Value>>())
+            }
+            Format::Text => {
+                let rows = values
+                    .iter()
+                    .map(|value| vec![value.due.clone(), value.time.clone(), value.otp.expose().to_owned()]);
+                output::table(&["DUE", "FROM (UTC)", "OTP"], rows);
+                Ok(())
+            }
+        }
+    }
+}

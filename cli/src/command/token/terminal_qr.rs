@@ -1,0 +1,32 @@
+//! Renders a QR code with Unicode block characters.
+
+use qrcode::{Color, EcLevel, QrCode};
+
+/// Light modules around the symbol, as required by ISO/IEC 18004.
+const QUIET_ZONE: usize = 4;
+/// Black on white whatever the terminal's colours: many cameras cannot read a light symbol on a dark background.
+const BLACK_ON_WHITE: &str = "\u{1b}[30;107m";
+const RESET_COLORS: &str = "\u{1b}[0m";
+
+/// Renders the symbol with two modules stacked in each character. Returns `None` if it is wider than `width`.
+pub(super) fn lines(text: &str, width: usize) -> Option<Vec<String>> {
+    // The lowest error correction level gives the smallest symbol, and is enough on a screen.
+    let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;
+    let (size, side) = (code.width(), code.width() + 2 * QUIET_ZONE);
+    let modules = code.to_colors();
+    let is_dark = |x: usize, y: usize| {
+        let inside = |at: usize| at.checked_sub(QUIET_ZONE).filter(|at| *at < size);
+        let index = inside(x).zip(inside(y)).map(|(x, y)| y * size + x);
+        index.and_then(|index| modules.get(index)) == Some(&Color::Dark)
+    };
+    let line = |y: usize| {
+        let cells = (0..side).map(|x| match (is_dark(x, y), is_dark(x, y + 1)) {
+            (true, true) => '█',
+            (true, false) => '▀',
+            (false, true) => '▄',
+            (false, false) => ' ',
+        });
+        format!("{BLACK_ON_WHITE}{}{RESET_COLORS}", cells.collect::<String>())
+    };
+    (side <= width).then(|| (0..side).step_by(2).map(line).collect())
+}

@@ -1,0 +1,93 @@
+//! `/admins`: local administrators and API keys (Tessera only).
+
+use serde::Deserialize;
+
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::secret::Secret;
+
+#[derive(Deserialize)]
+struct Administrator {
+    username: String,
+}
+
+/// The metadata of an API key.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[serde(default)]
+pub struct ApiKey {
+    /// The unique name of the key.
+    pub name: String,
+    /// The scopes that the key grants.
+    pub scopes: Vec<String>,
+    /// Creation time, in Unix seconds.
+    pub created: u64,
+    /// The administrator who created the key.
+    pub created_by: String,
+    /// Expiry time in Unix seconds, or `None` if the key never expires.
+    pub expires: Option<u64>,
+}
+
+/// A newly created API key. The server returns the key only once.
+#[derive(Debug, Clone)]
+pub struct NewApiKey {
+    /// The secret to send as a bearer token.
+    pub key: Secret,
+    /// Expiry time in Unix seconds, or `None` if the key never expires.
+    pub expires: Option<u64>,
+}
+
+#[derive(Deserialize)]
+struct CreateKeyReply {
+    key: String,
+    expires: Option<u64>,
+}
+
+impl Client {
+    /// Lists the login names of the local administrators (`/admins/list`).
+    pub async fn list_admins(&self) -> Result<Vec<String>, ClientError> {
+        let admins: Vec<Administrator> = self.get("/admins/list", &[]).await?.into_value()?;
+        Ok(admins.into_iter().map(|admin| admin.username).collect())
+    }
+
+    /// Creates a local administrator (`/admins/add`).
+    pub async fn add_admin(&self, login: &str, password: &Secret) -> Result<(), ClientError> {
+        let parameters = [("username", login), ("password", password.expose())];
+        self.post("/admins/add", &parameters).await.map(|_| ())
+    }
+
+    /// Sets a local administrator's password, which ends their sessions (`/admins/password`).
+    pub async fn set_admin_password(&self, login: &str, password: &Secret) -> Result<(), ClientError> {
+        let parameters = [("username", login), ("password", password.expose())];
+        self.post("/admins/password", &parameters).await.map(|_| ())
+    }
+
+    /// Removes a local administrator, unless they are the last one (`/admins/remove`).
+    pub async fn remove_admin(&self, login: &str) -> Result<(), ClientError> {
+        self.post("/admins/remove", &[("username", login)]).await.map(|_| ())
+    }
+
+    /// Lists the API keys (`/admins/keys`).
+    pub async fn list_api_keys(&self) -> Result<Vec<ApiKey>, ClientError> {
+        self.get("/admins/keys", &[]).await?.into_value()
+    }
+
+    /// Creates an API key (`/admins/keys/create`). It expires after `lifetime` seconds, or never if `None`.
+    pub async fn create_api_key(
+        &self,
+        name: &str,
+        scopes: &[String],
+        lifetime: Option<u64>,
+    ) -> Result<NewApiKey, ClientError> {
+        let (scopes, lifetime) = (scopes.join(","), lifetime.map(|lifetime| lifetime.to_string()));
+        let mut parameters = vec![("name", name), ("scope", &*scopes)];
+        parameters.extend(lifetime.as_deref().map(|lifetime| ("lifetime", lifetime)));
+        let CreateKeyReply { key, expires } =
+            self.post("/admins/keys/create", &parameters).await?.into_value()?;
+        Ok(NewApiKey { key: Secret::new(key), expires })
+    }
+
+    /// Revokes an API key (`/admins/keys/revoke`). Returns false if no key has this name.
+    pub async fn revoke_api_key(&self, name: &str) -> Result<bool, ClientError> {
+        self.post("/admins/keys/revoke", &[("name", name)]).await?.flag()
+    }
+}

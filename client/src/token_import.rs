@@ -1,0 +1,181 @@
+//! Token file imports with a streamed progress report (`/admin/loadtokens`, Tessera only).
+
+use serde::Deserialize;
+
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::import_preview::PreviewedToken;
+use crate::lenient;
+use crate::transport::{Payload, Request, read_lines};
+
+/// A line of an import report.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum ImportLine {
+    /// The server has parsed the file.
+    Read {
+        /// Number of tokens to import.
+        total: u64,
+        /// Rows that do not describe a token.
+        skipped: Vec<ImportRow>,
+        /// Rows that could not be parsed.
+        failed: Vec<ImportRow>,
+    },
+    /// The first tokens as the server parsed them. Sent only in a dry run.
+    First(Vec<PreviewedToken>),
+    /// The results for a batch of tokens.
+    Rows(Vec<ImportRow>),
+    /// The import has finished.
+    Done {
+        /// The error, if the import stopped early. It is safe to retry.
+        error: Option<String>,
+    },
+    /// The error in the following [`Self::Done`] is transient, so a retry may succeed.
+    Retryable,
+}
+
+/// The result for one row of the file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct ImportRow {
+    /// One-based line number in the file.
+    #[serde(deserialize_with = "lenient::integer")]
+    pub line: i64,
+    /// The serial; empty if the row is not a token.
+    #[serde(deserialize_with = "lenient::string")]
+    pub serial: String,
+    /// `created`, `replaced`, `unchanged` or `failed`; empty if the row was not tried.
+    #[serde(deserialize_with = "lenient::string")]
+    pub outcome: String,
+    /// Why the row failed or was skipped.
+    #[serde(deserialize_with = "lenient::string")]
+    pub reason: String,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+struct RawLine {
+    total: Option<u64>,
+    skipped: Vec<ImportRow>,
+    failed: Vec<ImportRow>,
+    first: Vec<PreviewedToken>,
+    rows: Option<Vec<ImportRow>>,
+    done: Option<bool>,
+    error: Option<String>,
+    /// Present if the error is transient.
+    stop_code: Option<String>,
+}
+
+/// Error messages that count as transient if the server is too old to send a `stop_code`.
+const LEGACY_TRANSIENT_ERRORS: [&str; 3] =
+    ["the cluster is not available", "the outcome of the request is not known", "the node is busy"];
+
+impl ImportLine {
+    /// Parses one line of the report, which may contain two events.
+    fn parse(path: &str, line: &[u8]) -> Result<(Self, Option<Self>), ClientError> {
+        let raw: RawLine = serde_json::from_slice(line)
+            .map_err(|_| ClientError::bad_reply(path, "the import report contains invalid JSON"))?;
+        let line = match raw {
+            RawLine { total: Some(total), skipped, failed, first, .. } => {
+                let first = Some(Self::First(first)).filter(|first| *first != Self::First(Vec::new()));
+                return Ok((Self::Read { total, skipped, failed }, first));
+            }
+            RawLine { rows: Some(rows), .. } => Self::Rows(rows),
+            RawLine { done: Some(true), .. } => Self::Done { error: None },
+            RawLine { done: Some(false), error, stop_code, .. } => {
+                let error = error.unwrap_or_else(|| "unknown".to_owned());
+                if stop_code.is_some() || LEGACY_TRANSIENT_ERRORS.contains(&error.as_str()) {
+                    return Ok((Self::Retryable, Some(Self::Done { error: Some(error) })));
+                }
+                Self::Done { error: Some(error) }
+            }
+            RawLine { .. } => {
+                return Err(ClientError::bad_reply(
+                    path,
+                    "the import report contains an unknown type of line",
+                ));
+            }
+        };
+        Ok((line, None))
+    }
+}
+
+impl Client {
+    /// Uploads a token file to one node and calls `each` for every line of the report. Accepts LinOTP's
+    /// parameters, plus Tessera's `strict` and `dryrun`.
+    ///
+    /// # Errors
+    /// Transport errors, or an API error if the whole request was rejected. An interrupted import is safe to
+    /// retry, because existing tokens are left unchanged.
+    pub async fn import_tokens(
+        &self,
+        parameters: &[(&str, &str)],
+        file_name: &str,
+        content: &[u8],
+        each: &mut (dyn FnMut(ImportLine) + Send),
+    ) -> Result<(), ClientError> {
+        let path = "/admin/loadtokens";
+        let mut all = parameters.to_vec();
+        all.push(("report", "lines"));
+        let (content_type, bytes) = crate::client::upload_body(&all, file_name, content)?;
+        let request = Request::post(path, Payload::Body { content_type: &content_type, bytes: &bytes });
+        let mut finished = false;
+        let mut parse_error = None;
+        let mut on_line = |line: &[u8]| match ImportLine::parse(path, line) {
+            Ok((first, second)) => {
+                for line in std::iter::once(first).chain(second) {
+                    finished |= matches!(line, ImportLine::Done { .. });
+                    each(line);
+                }
+            }
+            Err(error) => parse_error = Some(error),
+        };
+        let (url, response) = self.transport().start_stream(&request).await?;
+        read_lines(&url, path, response, &mut on_line).await?;
+        match parse_error {
+            Some(parse_error) => Err(parse_error),
+            None if finished => Ok(()),
+            None => Err(ClientError::bad_reply(path, "the import report is truncated")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_each_type_of_line() {
+        let parse_events = |line: &str| ImportLine::parse("/x", line.as_bytes());
+        let parse = |line: &str| parse_events(line).map(|(line, _)| line);
+        let row = ImportRow { line: 3, reason: "no key".to_owned(), ..ImportRow::default() };
+        assert_eq!(
+            parse(r#"{"total": 2, "skipped": [{"line": 3, "reason": "no key"}], "failed": []}"#).unwrap(),
+            ImportLine::Read { total: 2, skipped: vec![row], failed: Vec::new() }
+        );
+        let (_, first) =
+            parse_events(r#"{"total": 1, "first": [{"line": 2, "serial": "A", "has_pin": true}]}"#).unwrap();
+        let token =
+            PreviewedToken { line: 2, serial: "A".to_owned(), has_pin: true, ..PreviewedToken::default() };
+        assert_eq!(first, Some(ImportLine::First(vec![token])));
+        let rows = parse(r#"{"rows": [{"line": 1, "serial": "A", "outcome": "created"}]}"#).unwrap();
+        let ImportLine::Rows(rows) = rows else { panic!("{rows:?}") };
+        assert_eq!((rows[0].serial.as_str(), rows[0].outcome.as_str()), ("A", "created"));
+        assert_eq!(parse(r#"{"done": true}"#).unwrap(), ImportLine::Done { error: None });
+        let stopped = parse(r#"{"done": false, "error": "no leader"}"#).unwrap();
+        assert_eq!(stopped, ImportLine::Done { error: Some("no leader".to_owned()) });
+        assert!(parse("{}").is_err() && parse("nonsense").is_err());
+    }
+
+    #[test]
+    fn only_transient_errors_are_retryable() {
+        for (line, expected) in [
+            (r#"{"done": false, "error": "any text", "stop_code": "busy"}"#, true),
+            (r#"{"done": false, "error": "the node is busy"}"#, true),
+            (r#"{"done": false, "error": "there is no realm x"}"#, false),
+        ] {
+            let (first, _) = ImportLine::parse("/", line.as_bytes()).unwrap();
+            assert_eq!(first == ImportLine::Retryable, expected, "{line}");
+        }
+    }
+}

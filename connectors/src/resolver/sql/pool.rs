@@ -1,0 +1,388 @@
+//! Connection pool of an SQL resolver.
+//!
+//! sqlx's pool is not used, because it keeps retrying a server that refuses connections and then reports only a
+//! timeout. Each connection attempt runs in its own task, so it completes and records its failure even if the caller
+//! has given up. A failed server is temporarily blocked ([`Backoff`]).
+
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::{Duration, Instant};
+
+use sqlx::error::DatabaseError as DatabaseRefusal;
+use sqlx::mysql::MySqlDatabaseError;
+use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{sleep, timeout};
+
+use super::config::SqlConfig;
+use super::connection::{Connection, Options};
+use super::error::{DatabaseError, schema_failure, to_failure};
+use super::queries::{Row, Statement, Table, schema_queries};
+use crate::backoff::Backoff;
+use crate::resolver::hedge::hedged;
+
+/// Limit on concurrent lookups. Each uses one connection, or two while the first one hangs.
+const LOOKUPS_MAX: usize = 10;
+/// Limit on concurrent listings and tests. They use separate connections, so that they do not block lookups.
+const LISTS_MAX: usize = 2;
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(2400);
+/// Timeout for a whole lookup. Shorter than the node's request timeout.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
+/// Delay before a lookup on a pooled connection is repeated on a new one.
+///
+/// A virtual IP may have moved to another server, or a firewall may have dropped the connection.
+const HEDGE_DELAY: Duration = Duration::from_millis(1200);
+/// Minimum time left for the query, unless the lookup was queued.
+const QUERY_TIME_MIN: Duration = LOOKUP_TIMEOUT.saturating_sub(CONNECT_TIMEOUT);
+/// Connect timeout when retrying a server that failed earlier.
+const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
+/// Timeout for a listing or test.
+const LIST_TIMEOUT: Duration = Duration::from_secs(30);
+/// Idle connections are closed after this long, because the server limits them and a firewall may drop them.
+const IDLE_MAX: Duration = Duration::from_secs(60);
+/// Consecutive lookup timeouts after which the server is considered hung.
+const TIMEOUTS_MAX: u32 = 3;
+/// Delay before retrying rejected credentials, so that the server does not lock the account.
+const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
+
+/// A table description and the rows that a statement returned.
+type Rows = (Arc<Table>, Vec<Row>);
+
+/// The database of one resolver.
+pub(super) struct Database {
+    pub(super) config: SqlConfig,
+    options: Options,
+    /// Identifies the server in messages and in [`Backoff`].
+    address: String,
+    backoff: Arc<Backoff>,
+    lookups: Arc<Semaphore>,
+    lists: Semaphore,
+    idle: Mutex<IdlePool>,
+    refused: Mutex<Option<(Instant, DatabaseError)>>,
+    consecutive_timeouts: AtomicU32,
+}
+
+/// A connection, and the table schema that was read when it was opened.
+struct Session {
+    connection: Connection,
+    table: Arc<Table>,
+    last_used: Instant,
+}
+
+#[derive(Default)]
+struct IdlePool {
+    sessions: Vec<Session>,
+    /// Whether a task is running that closes idle connections.
+    has_reaper: bool,
+}
+
+impl std::fmt::Debug for Database {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Database").field("config", &self.config).finish_non_exhaustive()
+    }
+}
+
+impl Database {
+    /// Creates the pool without connecting.
+    pub(super) fn new(config: SqlConfig, backoff: Arc<Backoff>) -> Self {
+        Self {
+            options: Options::new(&config.server),
+            address: config.server.address(),
+            config,
+            backoff,
+            lookups: Arc::new(Semaphore::new(LOOKUPS_MAX)),
+            lists: Semaphore::new(LISTS_MAX),
+            idle: Mutex::default(),
+            refused: Mutex::default(),
+            consecutive_timeouts: AtomicU32::new(0),
+        }
+    }
+
+    /// Runs a small query. A broken pooled connection is replaced once; if it is slow, a new one is tried in parallel.
+    pub(super) async fn look_up(
+        self: &Arc<Self>,
+        build: impl Fn(&Table) -> Option<Statement>,
+    ) -> Result<Rows, DatabaseError> {
+        let deadline = Instant::now() + LOOKUP_TIMEOUT;
+        self.check_backoff()?;
+        let waiting = Arc::clone(&self.lookups).acquire_owned();
+        let permit =
+            self.with_timeout(deadline, async { waiting.await.map_err(|_| self.aborted_error()) }).await?;
+        let permit = Arc::new(permit);
+        let attempt = async |pooled: Option<Session>| -> Result<Rows, DatabaseError> {
+            let is_new = pooled.is_none();
+            let session = match pooled {
+                Some(session) => session,
+                None => self.with_timeout(deadline, self.session(&permit)).await?,
+            };
+            self.read(session, &build, deadline, is_new).await
+        };
+        let mut attempts = Vec::with_capacity(2);
+        if let Some(session) = self.take_idle() {
+            attempts.push((HEDGE_DELAY, attempt(Some(session))));
+        }
+        attempts.push((Duration::MAX, attempt(None)));
+        hedged(attempts).await.map_err(|mut problems| problems.pop().unwrap_or_else(|| self.timeout_error()))
+    }
+
+    /// Runs a query, and returns the connection to the pool on success.
+    async fn read(
+        self: &Arc<Self>,
+        mut session: Session,
+        build: impl Fn(&Table) -> Option<Statement>,
+        deadline: Instant,
+        is_new: bool,
+    ) -> Result<Rows, DatabaseError> {
+        let table = Arc::clone(&session.table);
+        let Some(statement) = build(&table) else {
+            self.release(session);
+            return Ok((table, Vec::new()));
+        };
+        let left = deadline.saturating_duration_since(Instant::now());
+        match timeout(left, read(&mut session.connection, &statement)).await {
+            Ok(Ok(rows)) => {
+                self.consecutive_timeouts.store(0, Ordering::Relaxed);
+                self.release(session);
+                Ok((table, rows))
+            }
+            Ok(Err(error)) => Err(self.unusable(&error)),
+            // Not the server's fault: a pooled connection may be stale, and a queued lookup had too little time.
+            Err(_) if !is_new || left < QUERY_TIME_MIN => Err(self.timeout_error()),
+            Err(_) => Err(self.record_timeout()),
+        }
+    }
+
+    /// Awaits `work`, with a short timeout if the last request to the server failed.
+    async fn with_timeout<T>(
+        &self,
+        deadline: Instant,
+        work: impl Future<Output = Result<T, DatabaseError>>,
+    ) -> Result<T, DatabaseError> {
+        let max_wait = if self.backoff.has_failed(&self.address) { PROBE_TIMEOUT } else { LOOKUP_TIMEOUT };
+        let max_wait = max_wait.min(deadline.saturating_duration_since(Instant::now()));
+        if max_wait.is_zero() {
+            return Err(self.timeout_error());
+        }
+        timeout(max_wait, work).await.unwrap_or_else(|_| Err(self.timeout_error()))
+    }
+
+    fn timeout_error(&self) -> DatabaseError {
+        DatabaseError::Unreachable(ResolverFailure::no_response(format!(
+            "{} has not responded yet",
+            self.address
+        )))
+    }
+
+    /// Runs a large query on a dedicated connection.
+    pub(super) async fn list(
+        self: &Arc<Self>,
+        build: impl Fn(&Table) -> Statement,
+    ) -> Result<Rows, DatabaseError> {
+        self.check_backoff()?;
+        self.check_auth_backoff()?;
+        self.query_ignoring_backoff(build).await
+    }
+
+    /// Like [`Self::list`], even if the server is blocked.
+    pub(super) async fn query_ignoring_backoff(
+        self: &Arc<Self>,
+        build: impl Fn(&Table) -> Statement,
+    ) -> Result<Rows, DatabaseError> {
+        let late = || {
+            let seconds = LIST_TIMEOUT.as_secs();
+            DatabaseError::Unreachable(
+                ResolverFailure::no_response(format!("timed out after {seconds} s"))
+                    .with_server(&self.address),
+            )
+        };
+        let query = async {
+            let _permit = self.lists.acquire().await;
+            let mut session = self.connect_in_task().await?;
+            let rows = read(&mut session.connection, &build(&session.table)).await;
+            let table = Arc::clone(&session.table);
+            close_in_background(session);
+            rows.map(|rows| (table, rows)).map_err(|error| self.unusable(&error))
+        };
+        timeout(LIST_TIMEOUT, query).await.unwrap_or_else(|_| Err(late()))
+    }
+
+    /// Opens a new connection for a lookup.
+    async fn session(self: &Arc<Self>, permit: &Arc<OwnedSemaphorePermit>) -> Result<Session, DatabaseError> {
+        // Whatever broke the last connection probably broke all pooled ones.
+        self.pool().sessions.clear();
+        // Another request may have blocked the server in the meantime.
+        self.check_backoff()?;
+        self.check_auth_backoff()?;
+        let (database, permit) = (Arc::clone(self), Arc::clone(permit));
+        let connecting = tokio::spawn(async move { (database.connect().await, permit) });
+        let (session, _permit) = connecting.await.map_err(|_| self.aborted_error())?;
+        session
+    }
+
+    /// Connects in its own task: drivers panic on some replies that do not come from a database.
+    async fn connect_in_task(self: &Arc<Self>) -> Result<Session, DatabaseError> {
+        let database = Arc::clone(self);
+        tokio::spawn(async move { database.connect().await }).await.map_err(|_| self.aborted_error())?
+    }
+
+    fn aborted_error(&self) -> DatabaseError {
+        DatabaseError::Unreachable(
+            ResolverFailure::other("connection attempt aborted").with_server(&self.address),
+        )
+    }
+
+    fn pool(&self) -> MutexGuard<'_, IdlePool> {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes the most recently used session from the pool, unless it has been idle for too long.
+    fn take_idle(&self) -> Option<Session> {
+        self.pool().sessions.pop().filter(|session| session.last_used.elapsed() < IDLE_MAX)
+    }
+
+    fn release(self: &Arc<Self>, mut session: Session) {
+        session.last_used = Instant::now();
+        let mut idle = self.pool();
+        idle.sessions.push(session);
+        if !idle.has_reaper {
+            idle.has_reaper = true;
+            tokio::spawn(reap_idle(Arc::downgrade(self)));
+        }
+    }
+
+    /// Fails if the server is blocked.
+    fn check_backoff(&self) -> Result<(), DatabaseError> {
+        if let Some(left) = self.backoff.blocked(&self.address, Instant::now()) {
+            let text = format!("{} failed and will be retried in {} s", self.address, left.as_secs() + 1);
+            return Err(DatabaseError::Unreachable(ResolverFailure::other(text)));
+        }
+        Ok(())
+    }
+
+    /// Fails if the credentials were rejected recently.
+    fn check_auth_backoff(&self) -> Result<(), DatabaseError> {
+        match &*self.refused.lock().unwrap_or_else(PoisonError::into_inner) {
+            Some((at, error)) if at.elapsed() < AUTH_RETRY_DELAY => Err(error.clone()),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Opens a connection, and blocks the server if it fails.
+    async fn connect(&self) -> Result<Session, DatabaseError> {
+        let opening = async {
+            let mut connection = self.options.connect(&self.config.name).await?;
+            let columns = describe(&mut connection, &self.config).await;
+            Ok((connection, columns))
+        };
+        let problem = match timeout(CONNECT_TIMEOUT, opening).await {
+            Ok(Ok((connection, columns))) => {
+                self.backoff.record_success(&self.address);
+                *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = None;
+                let columns = columns.map_err(|error| {
+                    DatabaseError::Unusable(schema_failure(&error).with_server(&self.address))
+                })?;
+                let table = Table::new(&self.config, &columns).map_err(|problem| {
+                    DatabaseError::Unusable(ResolverFailure::new(FailureCause::TableNotFound, problem))
+                })?;
+                return Ok(Session { connection, table: Arc::new(table), last_used: Instant::now() });
+            }
+            Ok(Err(ref failed @ sqlx::Error::Database(ref error))) => {
+                self.backoff.record_success(&self.address);
+                let refusal = DatabaseError::Unreachable(to_failure(failed).with_server(&self.address));
+                // Class 28 of SQLSTATE: the account or its password is wrong.
+                if error.code().is_some_and(|code| code.starts_with("28")) {
+                    let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+                    *refused = Some((Instant::now(), refusal.clone()));
+                }
+                tracing::warn!(resolver.name = %self.config.name, error = %refusal, "database refused the connection");
+                return Err(refusal);
+            }
+            Ok(Err(error)) => to_failure(&error),
+            Err(_) => {
+                ResolverFailure::no_response(format!("timed out after {} ms", CONNECT_TIMEOUT.as_millis()))
+            }
+        };
+        self.record_failure(&problem.message);
+        Err(DatabaseError::Unreachable(problem.with_server(&self.address)))
+    }
+
+    fn record_failure(&self, problem: &str) {
+        let pause = self.backoff.record_failure(&self.address, Instant::now());
+        tracing::warn!(
+            resolver.name = %self.config.name,
+            server = %self.address,
+            error = %problem,
+            pause_s = pause.as_secs(),
+            "database server failed, backing off"
+        );
+    }
+
+    /// Records a timeout on a new connection. After several, the server is blocked even if it accepts connections.
+    fn record_timeout(&self) -> DatabaseError {
+        let problem = "lookup timed out; is the table missing an index?";
+        if self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= TIMEOUTS_MAX {
+            self.consecutive_timeouts.store(0, Ordering::Relaxed);
+            self.record_failure(problem);
+        }
+        DatabaseError::Unreachable(ResolverFailure::no_response(problem).with_server(&self.address))
+    }
+
+    fn unusable(&self, error: &sqlx::Error) -> DatabaseError {
+        DatabaseError::Unusable(to_failure(error).with_server(&self.address))
+    }
+}
+
+/// Returns the columns of the table with their types.
+async fn describe(
+    connection: &mut Connection,
+    config: &SqlConfig,
+) -> Result<Vec<(String, String)>, sqlx::Error> {
+    let [all_columns, needed] = schema_queries(config);
+    match connection.columns(&all_columns).await {
+        Err(sqlx::Error::Database(_)) => connection.columns(&needed).await,
+        answered => answered,
+    }
+}
+
+/// Runs a statement. Returns no rows if the column's type cannot represent the search value.
+async fn read(connection: &mut Connection, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
+    match connection.rows(statement).await {
+        Err(sqlx::Error::Database(error)) if !statement.values.is_empty() && is_data_exception(&*error) => {
+            Ok(Vec::new())
+        }
+        answered => answered,
+    }
+}
+
+/// Returns whether a value does not fit its column: class 22 of SQLSTATE, for example a word where a number is needed.
+///
+/// MySQL has a separate code for characters outside the column's character set (`ER_CANT_AGGREGATE_2COLLATIONS`).
+fn is_data_exception(error: &dyn DatabaseRefusal) -> bool {
+    let is_charset_error =
+        error.try_downcast_ref::<MySqlDatabaseError>().is_some_and(|error| error.number() == 1267);
+    is_charset_error || error.code().is_some_and(|code| code.starts_with("22"))
+}
+
+/// Closes unused connections until none are left.
+async fn reap_idle(database: Weak<Database>) {
+    loop {
+        sleep(IDLE_MAX / 2).await;
+        let Some(database) = database.upgrade() else { return };
+        let mut idle = database.pool();
+        let (old, young) = std::mem::take(&mut idle.sessions)
+            .into_iter()
+            .partition(|session| session.last_used.elapsed() >= IDLE_MAX);
+        idle.sessions = young;
+        idle.has_reaper = !idle.sessions.is_empty();
+        let has_ended = !idle.has_reaper;
+        drop(idle);
+        Vec::into_iter(old).for_each(close_in_background);
+        if has_ended {
+            return;
+        }
+    }
+}
+
+fn close_in_background(session: Session) {
+    tokio::spawn(timeout(CONNECT_TIMEOUT, session.connection.close()));
+}

@@ -1,0 +1,228 @@
+//! Builds the queries on the user table. Identifiers come from the database schema and are quoted; all user input is
+//! passed as bound parameters.
+
+use std::collections::BTreeMap;
+
+use tessera_core::facts::SearchTerm;
+use tessera_core::user::{UserEntry, UserId};
+
+use super::super::ANY_FIELD;
+use super::config::{PASSWORD, SECRET_FIELDS, SqlConfig, USER_ID, USERNAME};
+use super::dialect::{Column, Dialect, pattern};
+
+/// Limit on rows in a single-user lookup. A view may return the same user several times.
+const LOOKUP_ROWS_MAX: usize = 16;
+/// Limit on rows in a listing. This many users take tens of megabytes.
+pub(super) const LIST_ROWS_MAX: usize = 200_000;
+/// Comparison operators in searches, longest first so that `<=` is not parsed as `<`.
+const OPERATORS: [&str; 4] = [">=", "<=", ">", "<"];
+
+/// A row; all values are read as text.
+pub(super) type Row = Vec<Option<String>>;
+
+/// A statement and the values of its placeholders.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Statement {
+    pub(super) sql: String,
+    pub(super) values: Vec<String>,
+}
+
+/// The table as the database describes it.
+#[derive(Debug)]
+pub(super) struct Table {
+    dialect: Dialect,
+    /// The quoted table name and the resolver's `WHERE` clause.
+    source: String,
+    /// The fields that may be shown and the columns they are in.
+    fields: Vec<(String, Column)>,
+    user_id: Column,
+    username: Column,
+    password: Option<Column>,
+    /// Fields whose columns do not exist; empty if there are none.
+    pub(super) missing: String,
+}
+
+/// Returns the quoted table name.
+fn quoted(config: &SqlConfig) -> String {
+    let parts = config.table.split('.').map(|part| config.server.dialect.quoted(part));
+    parts.collect::<Vec<_>>().join(".")
+}
+
+/// Statements that return no rows, only the table's columns. The second is for accounts that may read only some of
+/// them.
+pub(super) fn schema_queries(config: &SqlConfig) -> [String; 2] {
+    let table = quoted(config);
+    let columns: Vec<String> =
+        config.map.values().map(|column| config.server.dialect.quoted(column)).collect();
+    [
+        format!("SELECT * FROM {table} WHERE 1 = 0"),
+        format!("SELECT {} FROM {table} WHERE 1 = 0", columns.join(", ")),
+    ]
+}
+
+impl Table {
+    /// Maps the resolver's fields to the table's columns, given as name and type.
+    ///
+    /// # Errors
+    /// Returns a message for administrators if the ID or login column is missing.
+    pub(super) fn new(config: &SqlConfig, columns: &[(String, String)]) -> Result<Self, String> {
+        let dialect = config.server.dialect;
+        let find = |requested: &str| {
+            let same = columns.iter().find(|(name, _)| name == requested);
+            let find_ignoring_case = || columns.iter().find(|(name, _)| name.eq_ignore_ascii_case(requested));
+            same.or_else(find_ignoring_case).map(|(name, kind)| dialect.column(name, kind))
+        };
+        let (mut fields, mut missing) = (Vec::new(), Vec::new());
+        let (mut user_id, mut username, mut password) = (None, None, None);
+        for (field, name) in &config.map {
+            let Some(column) = find(name) else {
+                missing.push(format!("{name} ({field})"));
+                continue;
+            };
+            match field.as_str() {
+                USER_ID => user_id = Some(column.clone()),
+                USERNAME => username = Some(column.clone()),
+                PASSWORD => password = Some(column.clone()),
+                _ => {}
+            }
+            if !SECRET_FIELDS.contains(&field.as_str()) {
+                fields.push((field.clone(), column));
+            }
+        }
+        let missing = if missing.is_empty() {
+            String::new()
+        } else {
+            let known: Vec<&str> = columns.iter().map(|(name, _)| name.as_str()).collect();
+            format!(
+                "the table {} has no column {}; it has {}",
+                config.table,
+                missing.join(", "),
+                known.join(", ")
+            )
+        };
+        let (Some(user_id), Some(username)) = (user_id, username) else { return Err(missing) };
+        let condition = match config.condition.as_str() {
+            "" => "1 = 1".to_owned(),
+            // On its own line, because it may end in a comment.
+            condition => format!("({condition}\n)"),
+        };
+        let source = format!("{} WHERE {condition}", quoted(config));
+        Ok(Self { dialect, source, fields, user_id, username, password, missing })
+    }
+
+    /// Finds the user with this login.
+    pub(super) fn by_login(&self, login: &str) -> Statement {
+        self.select_by(&self.select_list(), &self.username, login)
+    }
+
+    /// Finds the user with this id.
+    pub(super) fn by_id(&self, id: &UserId) -> Statement {
+        self.select_by(&self.select_list(), &self.user_id, id.as_str())
+    }
+
+    /// Selects a user's ID and password hash. Returns `None` if the table has no password column.
+    pub(super) fn select_password(&self, id: &UserId) -> Option<Statement> {
+        let password = self.password.as_ref()?;
+        let columns = [&self.user_id, password].map(|column| self.dialect.text(&column.name));
+        Some(self.select_by(&columns.join(", "), &self.user_id, id.as_str()))
+    }
+
+    pub(super) fn count(&self) -> Statement {
+        let sql = format!("SELECT {} FROM {}", self.dialect.text("COUNT(*)"), self.source);
+        Statement { sql, values: Vec::new() }
+    }
+
+    /// Selects up to `limit + 1` users that match all terms.
+    pub(super) fn matching(&self, terms: &[SearchTerm], limit: usize) -> Statement {
+        let mut values = Vec::new();
+        let mut conditions = String::new();
+        for term in terms {
+            let requested = term.pattern.trim();
+            if requested.is_empty() {
+                continue;
+            }
+            let columns = self
+                .fields
+                .iter()
+                .filter(|(field, _)| term.field == ANY_FIELD || field.eq_ignore_ascii_case(&term.field));
+            let any: Vec<String> =
+                columns.map(|(_, column)| self.condition(column, requested, &mut values)).collect();
+            if any.is_empty() {
+                tracing::debug!(field = %term.field, "SQL resolver is ignoring an unknown search field");
+                continue;
+            }
+            conditions.push_str(&format!(" AND ({})", any.join(" OR ")));
+        }
+        let sql = format!(
+            "SELECT {} FROM {}{conditions} ORDER BY {} LIMIT {}",
+            self.select_list(),
+            self.source,
+            self.username.name,
+            limit.saturating_add(1)
+        );
+        Statement { sql, values }
+    }
+
+    fn condition(&self, column: &Column, requested: &str, values: &mut Vec<String>) -> String {
+        let placeholder = self.dialect.placeholder(values.len() + 1);
+        let comparison =
+            OPERATORS.iter().find_map(|operator| Some((operator, requested.strip_prefix(operator)?.trim())));
+        match comparison {
+            Some((_, value)) if column.is_number() && !is_number(value) => "1 = 0".to_owned(),
+            Some((operator, value)) => {
+                values.push(value.to_owned());
+                self.dialect.comparison(column, operator, &placeholder)
+            }
+            None => {
+                values.push(pattern(requested));
+                self.dialect.like(column, &placeholder)
+            }
+        }
+    }
+
+    /// Returns the select list: the fields, followed by whether the login is case-insensitive.
+    fn select_list(&self) -> String {
+        let fields = self.fields.iter().map(|(_, column)| column.name.clone());
+        let columns: Vec<String> = fields
+            .chain(self.dialect.ignores_case(&self.username))
+            .map(|name| self.dialect.text(&name))
+            .collect();
+        columns.join(", ")
+    }
+
+    fn select_by(&self, columns: &str, column: &Column, value: &str) -> Statement {
+        let condition = self.dialect.equals(column, &self.dialect.placeholder(1));
+        let sql = format!("SELECT {columns} FROM {} AND {condition} LIMIT {LOOKUP_ROWS_MAX}", self.source);
+        Statement { sql, values: vec![value.to_owned()] }
+    }
+
+    /// Converts a row to a user. Returns `None` if the ID or login is missing.
+    pub(super) fn user(&self, row: Row) -> Option<UserEntry> {
+        let is_case_insensitive =
+            row.get(self.fields.len()).is_some_and(|value| value.as_deref() == Some("1"));
+        let attributes: BTreeMap<String, String> = self
+            .fields
+            .iter()
+            .zip(row)
+            .map(|((field, _), value)| (field.clone(), value.unwrap_or_default()))
+            .collect();
+        let filled = |field: &str| attributes.get(field).filter(|text| !text.is_empty()).cloned();
+        let (user_id, login) = (UserId::from(filled(USER_ID)?), filled(USERNAME)?);
+        // Case sensitivity can be tested only if the login has letters. SQLite converts only ASCII letters.
+        let has_letters = match self.dialect {
+            Dialect::Sqlite => login.bytes().any(|byte| byte.is_ascii_alphabetic()),
+            Dialect::Postgres | Dialect::MySql => login.to_lowercase() != login.to_uppercase(),
+        };
+        let ignores_case = is_case_insensitive && has_letters;
+        Some(UserEntry { ignores_case, ..UserEntry::new(user_id, login, attributes) })
+    }
+
+    /// Returns true if the user really has this login. For a numeric column, MySQL converts any word to 0.
+    pub(super) fn matches_login(&self, user: &UserEntry, login: &str) -> bool {
+        !self.username.is_number() || user.login == login
+    }
+}
+
+fn is_number(text: &str) -> bool {
+    text.parse::<f64>().is_ok_and(f64::is_finite)
+}

@@ -1,0 +1,344 @@
+//! Failover between servers that verify OTPs: the order in which they are tried, and which reply wins.
+//!
+//! An OTP works only once, and a slow server may have consumed it in a backend shared with the next server. So an
+//! accept is always final, but a reject is final only once no earlier server can still accept.
+//!
+//! An unresponsive server is tried last until it responds again. It is never skipped, because some logins have no other
+//! server. After several consecutive timeouts, logins that depend on it alone use a shorter timeout.
+
+use std::collections::{BTreeMap, HashMap};
+use std::fmt;
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use tessera_core::secret::SecretText;
+use tokio::time::timeout;
+
+/// A server counts as unresponsive after this long. Exceeds the one-second reject delay of `FreeRADIUS`. Refused
+/// connections fail immediately and do not count.
+pub(crate) const UNRESPONSIVE_AFTER: Duration = Duration::from_millis(1200);
+/// Consecutive timeouts after which a server counts as down. A single one may just be a dropped request.
+const TIMEOUTS_UNTIL_DOWN: u32 = 3;
+/// The timeout count resets after this long.
+const RESET_AFTER: Duration = Duration::from_secs(20);
+/// Timeout for servers that are down. Most respond within this time once they have recovered.
+const SHORT_TIMEOUT: Duration = Duration::from_millis(1500);
+/// Limit on tracked servers. Above it, servers without a recent timeout are evicted.
+const SERVERS_MAX: usize = 1000;
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct ServerKey {
+    /// Host and port, which are safe to show.
+    address: String,
+    /// Digest of the shared secret, if any: a RADIUS server does not answer clients with a wrong one.
+    digest: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ServerReply<T> {
+    /// An accept, which is final immediately.
+    Accept(T),
+    /// A reject, which is final unless an earlier server accepts.
+    Reject(T),
+    /// An inconclusive reply; the next server is tried.
+    Inconclusive(T),
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct HealthRecord {
+    /// Time of the last timeout, or `None` if the server has responded since.
+    last_timeout: Option<Instant>,
+    consecutive_timeouts: u32,
+    /// Whether the server has ever been slow to respond.
+    is_slow: bool,
+}
+
+/// Server health observed since this node started. Servers that have always been fast are not tracked.
+#[derive(Default)]
+pub(crate) struct ServerHealth {
+    records: Mutex<HashMap<ServerKey, HealthRecord>>,
+    /// Randomly keyed, so that a digest cannot be used to guess the secret.
+    digests: RandomState,
+}
+
+impl fmt::Debug for ServerHealth {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Heard").finish_non_exhaustive()
+    }
+}
+
+impl ServerHealth {
+    pub(crate) fn key(&self, address: String, secret: Option<&SecretText>) -> ServerKey {
+        ServerKey { address, digest: self.digests.hash_one(secret.map(SecretText::expose)) }
+    }
+
+    /// Sorts servers into the order in which to try them. Unresponsive servers come last, oldest timeout first.
+    pub(crate) fn sort_by_health<S>(&self, mut servers: Vec<(ServerKey, S)>) -> Vec<(ServerKey, S)> {
+        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        servers.sort_by_key(|(name, _)| records.get(name).and_then(|record| record.last_timeout));
+        servers
+    }
+
+    /// Returns how long a login waits for these servers. The timeout is short if all are down and none was ever slow.
+    pub(crate) fn login_timeout<S>(&self, servers: &[(ServerKey, S)], now: Instant) -> Duration {
+        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_down = |(name, _): &(ServerKey, S)| {
+            records.get(name).is_some_and(|record| record.is_down(now) && !record.is_slow)
+        };
+        if servers.iter().all(is_down) { SHORT_TIMEOUT } else { Duration::MAX }
+    }
+
+    /// Returns the number of servers that are down.
+    pub(crate) fn down_count(&self, now: Instant) -> usize {
+        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        records.values().filter(|record| record.is_down(now)).count()
+    }
+
+    /// Tries the servers in order until one gives a final reply, and records timeouts.
+    ///
+    /// The next attempt starts when a reply is inconclusive or the latest attempt's delay has elapsed. Earlier attempts
+    /// keep running, so each needs its own timeout. With `try_all`, the remaining servers are tried even after a
+    /// reject, because only the server that issued a challenge knows about it.
+    ///
+    /// Returns the final reply, otherwise the last one, or `None` if there are no servers.
+    pub(crate) async fn query<T, F>(
+        &self,
+        attempts: Vec<(&ServerKey, Duration, F)>,
+        try_all: bool,
+        is_response: fn(&T) -> bool,
+    ) -> Option<T>
+    where
+        F: Future<Output = ServerReply<T>>,
+    {
+        let mut attempts = attempts.into_iter();
+        let (mut in_flight, mut pending) = (FuturesUnordered::new(), BTreeMap::new());
+        let (mut started, mut reject, mut last) = (0_usize, None, None);
+        loop {
+            let mut limit = Duration::MAX;
+            if (reject.is_none() || try_all)
+                && let Some((name, max_wait, attempt)) = attempts.next()
+            {
+                started += 1;
+                let number = started;
+                pending.insert(number, (name, Instant::now()));
+                in_flight.push(async move { (number, attempt.await) });
+                limit = max_wait;
+            }
+            let (number, response) = match timeout(limit, in_flight.next()).await {
+                Ok(Some(ended)) => ended,
+                Ok(None) => break,
+                Err(_) => continue,
+            };
+            let (ServerReply::Accept(reply) | ServerReply::Reject(reply) | ServerReply::Inconclusive(reply)) =
+                &response;
+            if let Some((name, sent_at)) = pending.remove(&number) {
+                self.record_result(name, sent_at, is_response(reply));
+            }
+            match response {
+                ServerReply::Accept(reply) => {
+                    (reject, last) = (None, Some(reply));
+                    break;
+                }
+                ServerReply::Reject(reply) => reject = reject.or(Some((number, reply))),
+                ServerReply::Inconclusive(reply) => last = Some(reply),
+            }
+            if !try_all
+                && reject.as_ref().is_some_and(|(number, _)| pending.keys().all(|other| other > number))
+            {
+                break;
+            }
+        }
+        for (name, sent_at) in pending.into_values() {
+            self.record_result(name, sent_at, false);
+        }
+        reject.map(|(_, reply)| reply).or(last)
+    }
+
+    fn record_result(&self, name: &ServerKey, sent_at: Instant, has_responded: bool) {
+        let now = Instant::now();
+        if has_responded {
+            self.record_response(name, sent_at, now);
+        } else if now >= sent_at + UNRESPONSIVE_AFTER {
+            self.record_timeout(name, sent_at, now);
+        }
+    }
+
+    fn record_response(&self, name: &ServerKey, sent_at: Instant, now: Instant) {
+        let mut records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = records.remove(name).unwrap_or_default();
+        if before.is_slow || now >= sent_at + SHORT_TIMEOUT {
+            records.insert(name.clone(), HealthRecord { is_slow: true, ..HealthRecord::default() });
+        }
+    }
+
+    /// Records that a request sent at `sent_at` timed out. Concurrent requests count as one.
+    fn record_timeout(&self, name: &ServerKey, sent_at: Instant, now: Instant) {
+        let mut records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        if records.len() >= SERVERS_MAX {
+            records.retain(|_, record| record.is_recent(now));
+        }
+        let before = records.get(name).copied().unwrap_or_default();
+        if before.last_timeout.is_some_and(|timed_out_at| sent_at < timed_out_at) {
+            return;
+        }
+        let times = if before.is_recent(sent_at) { before.consecutive_timeouts.saturating_add(1) } else { 1 };
+        if times == TIMEOUTS_UNTIL_DOWN {
+            let server = &name.address;
+            tracing::warn!(server, "server is unresponsive, using a shorter timeout until it recovers");
+        }
+        records.insert(
+            name.clone(),
+            HealthRecord { last_timeout: Some(now), consecutive_timeouts: times, ..before },
+        );
+    }
+}
+
+impl HealthRecord {
+    fn is_recent(&self, now: Instant) -> bool {
+        self.last_timeout.is_some_and(|timed_out_at| now < timed_out_at + RESET_AFTER)
+    }
+
+    fn is_down(&self, now: Instant) -> bool {
+        self.consecutive_timeouts >= TIMEOUTS_UNTIL_DOWN && self.is_recent(now)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use tokio::sync::Notify;
+
+    use super::*;
+
+    const LONG_DELAY: Duration = Duration::from_secs(3600);
+
+    fn names(health: &ServerHealth) -> [ServerKey; 3] {
+        ["a", "b", "c"].map(|address| health.key(address.to_owned(), None))
+    }
+
+    fn order(health: &ServerHealth) -> String {
+        let servers = names(health).map(|name| (name, ()));
+        health.sort_by_health(servers.into()).into_iter().map(|(name, ())| name.address).collect()
+    }
+
+    #[test]
+    fn unresponsive_server_is_tried_last_until_it_responds() {
+        let (health, start) = (ServerHealth::default(), Instant::now());
+        let after = |seconds| start + Duration::from_secs(seconds);
+        let [a, b, _] = names(&health);
+        assert_eq!(order(&health), "abc");
+        health.record_timeout(&a, start, after(2));
+        assert_eq!(order(&health), "bca");
+        health.record_timeout(&b, after(2), after(3));
+        assert_eq!(order(&health), "cab");
+        health.record_response(&b, after(4), after(5));
+        assert_eq!(order(&health), "bca", "timeouts affect the order regardless of their age");
+    }
+
+    #[test]
+    fn consecutive_timeouts_shorten_the_login_timeout() {
+        let (health, start) = (ServerHealth::default(), Instant::now());
+        let after = |seconds| start + Duration::from_secs(seconds);
+        let [a, b, _] = names(&health);
+        let is_short = |names: &[&ServerKey], second| {
+            let servers: Vec<_> = names.iter().map(|name| (ServerKey::clone(name), ())).collect();
+            health.login_timeout(&servers, after(second)) == SHORT_TIMEOUT
+        };
+        for (second, is_down) in [(2, false), (4, false), (6, true)] {
+            health.record_timeout(&a, after(second - 1), after(second));
+            // Concurrent requests count as one.
+            health.record_timeout(&a, start, after(second));
+            assert_eq!(is_short(&[&a], second), is_down);
+        }
+        assert!(!is_short(&[&a, &b], 6), "the other server may respond");
+        assert_eq!((health.down_count(after(6)), health.down_count(after(26))), (1, 0));
+        health.record_timeout(&a, after(27), after(29));
+        assert!(!is_short(&[&a], 29), "the count should reset after a while");
+
+        // A slow server still needs the full timeout once it has recovered.
+        health.record_response(&a, after(30), after(32));
+        health.record_response(&a, after(33), after(33));
+        for second in [35, 37, 39] {
+            health.record_timeout(&a, after(second - 1), after(second));
+        }
+        assert_eq!((is_short(&[&a], 39), health.down_count(after(39))), (false, 1));
+    }
+
+    /// Otherwise one token with a wrong secret would slow down all others.
+    #[test]
+    fn server_key_includes_the_secret() {
+        let health = ServerHealth::default();
+        let name = |secret: &str| health.key("a".to_owned(), Some(&secret.into()));
+        assert!(name("right") == name("right") && name("right") != name("wrong"));
+    }
+
+    #[tokio::test]
+    async fn immediate_failure_is_not_a_timeout() {
+        let health = ServerHealth::default();
+        let names = names(&health);
+        let refuse = async |reply: u8| ServerReply::Inconclusive(reply);
+        for _ in 0..TIMEOUTS_UNTIL_DOWN {
+            let attempts =
+                names.iter().zip(1..).map(|(name, reply)| (name, LONG_DELAY, refuse(reply))).collect();
+            assert_eq!(health.query(attempts, false, |_| false).await, Some(3));
+        }
+        assert_eq!((order(&health).as_str(), health.down_count(Instant::now())), ("abc", 0));
+    }
+
+    #[tokio::test]
+    async fn next_server_is_tried_only_if_needed() {
+        for (response, expected, sent_at) in [
+            (vec![ServerReply::Accept(1), ServerReply::Accept(2)], Some(1), 1),
+            (vec![ServerReply::Reject(1), ServerReply::Accept(2)], Some(1), 1),
+            (vec![ServerReply::Inconclusive(1), ServerReply::Reject(2), ServerReply::Accept(3)], Some(2), 2),
+            (vec![ServerReply::Inconclusive(1), ServerReply::Inconclusive(2)], Some(2), 2),
+            (vec![], None, 0),
+        ] {
+            let (health, started) = (ServerHealth::default(), AtomicUsize::new(0));
+            let names = names(&health);
+            let attempt = async |response: ServerReply<u8>| {
+                started.fetch_add(1, Ordering::Relaxed);
+                response
+            };
+            let attempts = names
+                .iter()
+                .zip(&response)
+                .map(|(name, response)| (name, LONG_DELAY, attempt(*response)))
+                .collect();
+            assert_eq!(health.query(attempts, false, |_| true).await, expected);
+            assert_eq!(started.load(Ordering::Relaxed), sent_at);
+        }
+    }
+
+    /// The first server replies after the second. They may share a backend, in which the OTP is already consumed.
+    #[tokio::test]
+    async fn reject_waits_for_earlier_servers() {
+        for (first, expected) in
+            [(ServerReply::Accept(1), 1), (ServerReply::Reject(1), 2), (ServerReply::Inconclusive(1), 2)]
+        {
+            let (health, has_answered) = (ServerHealth::default(), Notify::new());
+            let [a, b, c] = names(&health);
+            let attempt = async |number: u8| match number {
+                1 => {
+                    has_answered.notified().await;
+                    first
+                }
+                2 => {
+                    has_answered.notify_one();
+                    ServerReply::Reject(2)
+                }
+                _ => panic!("no further server should be tried after a reject"),
+            };
+            let attempts = vec![
+                (&a, Duration::ZERO, attempt(1)),
+                (&b, LONG_DELAY, attempt(2)),
+                (&c, LONG_DELAY, attempt(3)),
+            ];
+            assert_eq!(health.query(attempts, false, |_| true).await, Some(expected));
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Blocks logins for accounts that are disabled or expired in Active Directory.
+//!
+//! Lookups still find these users, so that administrators can manage their tokens and the rules for unknown users do
+//! not apply. The checks run before any token is examined, so a rejected login consumes no OTP and does not count as a
+//! failure.
+
+use std::borrow::Cow;
+
+use super::user::KnownUser;
+use super::{UserLookup, lookup_from_answer, record_unavailable, resolver_ref, user_by_login};
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decision::Stop;
+use crate::facts::Question;
+use crate::resolver_name::is_active_directory;
+use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum BlockReason {
+    Disabled,
+    Expired,
+    /// The directory no longer has the account.
+    Deleted,
+    /// The directory did not answer, so the account may be disabled.
+    Unverified,
+}
+
+impl BlockReason {
+    /// Evaluates the account status in a user's entry at the current time.
+    pub(crate) fn from_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<Self> {
+        if entry.account.is_disabled {
+            return Some(Self::Disabled);
+        }
+        entry.account.expires_at.is_some_and(|end| end <= cx.facts.now).then_some(Self::Expired)
+    }
+
+    /// Checks every resolver that contains the user. One disabled account is enough to block the login.
+    pub(crate) fn check_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
+        // The entries in an administrator's request may come from the user cache.
+        if cx.may_use_cache() {
+            for owner in user.owners() {
+                if let Some(block_reason) = Self::check_owner(cx, owner)? {
+                    return Ok(Some(block_reason));
+                }
+            }
+            return Ok(None);
+        }
+        for owner in &user.aliases {
+            // This lookup already ran when the user was identified, so it needs no new query.
+            if reports_account_status(cx, &owner.resolver)
+                && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.submitted_login)?
+                && let Some(block_reason) = Self::from_entry(cx, &entry)
+            {
+                return Ok(Some(block_reason));
+            }
+        }
+        Ok(Self::from_entry(cx, &user.entry))
+    }
+
+    /// Checks a token's owner in Active Directory, bypassing the user cache. Other resolver types are not queried.
+    fn check_owner(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<Self>, Stop> {
+        if !reports_account_status(cx, &owner.resolver) {
+            return Ok(None);
+        }
+        let Some(mut resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
+        resolver.max_age = resolver.max_age.map(|_| 0);
+        let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
+        Ok(match lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)) {
+            UserLookup::Entry(entry) => {
+                let block_reason = Self::from_entry(cx, &entry);
+                // `tessera why` finds the last login by the user's name.
+                if block_reason.is_some() && cx.audit.user.is_empty() {
+                    cx.audit.user = entry.login.as_str().into();
+                }
+                block_reason
+            }
+            UserLookup::Absent => Some(Self::Deleted),
+            UserLookup::Unavailable => Some(Self::Unverified),
+        })
+    }
+
+    /// Writes the reason to the audit row.
+    pub(crate) fn record(self, cx: &mut Context<'_>) {
+        let reason = match self {
+            Self::Disabled => FailureReason::AccountDisabled,
+            Self::Expired => FailureReason::AccountExpired,
+            Self::Deleted => FailureReason::UnknownUser,
+            Self::Unverified => FailureReason::ResolverUnavailable,
+        };
+        if !cx.audit.action_detail.ends_with(reason.sentence()) {
+            cx.note_failure(reason);
+        }
+    }
+}
+
+fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
+    cx.view.configuration().sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
+}
+
+/// Returns true if the directory allows a user to log in. If not, the audit row says why.
+pub(crate) fn allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    Ok(BlockReason::check_user(cx, user)?.inspect(|block_reason| block_reason.record(cx)).is_none())
+}
+
+/// Like [`allows`], for the owner of a token. A token without an owner is allowed.
+pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
+    let Some(token) = cx.view.token(serial) else { return Ok(true) };
+    let Some(owner) = &token.owner else { return Ok(true) };
+    let Some(block_reason) = BlockReason::check_owner(cx, owner)? else { return Ok(true) };
+    block_reason.record(cx);
+    if cx.audit.serial.is_empty() {
+        cx.audit.serial = serial.as_str().into();
+        cx.audit.token_type = token.token_type.stored_name().into();
+    }
+    Ok(false)
+}
+
+/// Returns the tokens that may be used for a login, or `None` if the directory blocks all of them.
+///
+/// Without a user, each token's owner is checked.
+pub(crate) fn allowed_tokens<'s>(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    serials: &'s [Serial],
+) -> Result<Option<Cow<'s, [Serial]>>, Stop> {
+    let mut allowed = Cow::Borrowed(serials);
+    if let Some(user) = user {
+        return Ok(allows(cx, user)?.then_some(allowed));
+    }
+    for serial in serials {
+        if !allows_token(cx, serial)? {
+            allowed.to_mut().retain(|other| other != serial);
+        }
+    }
+    Ok((serials.is_empty() || !allowed.is_empty()).then_some(allowed))
+}

@@ -1,0 +1,176 @@
+//! The second factor for admin sign-in, required after the password if a policy enables it and the administrator has a
+//! token.
+//!
+//! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
+
+use super::attempt::LoginInput;
+use super::authorize::{LoginUser, may_log_in, restrict_token};
+use super::token_ownership::{Enrollment, TokenOwnership};
+use super::validate::{Verdict, check_unless_garbled};
+use crate::audit::SECOND_FACTOR_NEEDED;
+use crate::audit::reason::FailureReason;
+use crate::context::{Context, Request};
+use crate::decide::auth_context::AuthContext;
+use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, queue_key, user_by_login};
+use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decision::Stop;
+use crate::facts::Administrator;
+use crate::policy::catalogue::authentication::MFA_LOGIN;
+use crate::record::EntryPoint;
+use crate::secret::SecretText;
+use crate::user::Owner;
+
+/// Checks an administrator's second factor. The password must already have been verified.
+#[derive(Clone, Debug)]
+pub struct SecondFactor {
+    pub administrator: Administrator,
+    /// The OTP, preceded by the PIN if the token has one.
+    pub otp: Option<SecretText>,
+    pub transaction: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SecondFactorResult {
+    /// The password was enough.
+    NotNeeded,
+    Accepted,
+    Rejected,
+    /// A second factor is required and has not been provided yet.
+    Needed {
+        prompt: String,
+        transaction: Option<String>,
+    },
+}
+
+impl SecondFactor {
+    /// Looks up the administrator in the resolver that verified the password. Other resolvers may have a different user
+    /// of the same name.
+    fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+        let Administrator { login, realm, resolver, .. } = &self.administrator;
+        let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
+        let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+        Ok(Some(KnownUser::new(entry, owner, realm.as_str().into(), login)))
+    }
+
+    fn check(
+        &self,
+        cx: &mut Context<'_>,
+        user: &KnownUser,
+        enrollment: &Enrollment,
+        otp: &SecretText,
+    ) -> Result<Verdict, Stop> {
+        let login_user = LoginUser::administrator(user.clone());
+        login_user.record_login(cx);
+        if !may_log_in(cx, &login_user)? {
+            return Ok(Verdict::default());
+        }
+        let auth = AuthContext::direct(cx, EntryPoint::Admin, Some(user));
+        let login = LoginInput {
+            transaction: self.transaction.as_deref(),
+            is_second_step: true,
+            ..LoginInput::new(auth, otp)
+        };
+        let verdict = check_unless_garbled(cx, login, &enrollment.trusted_tokens())?;
+        restrict_token(cx, &login_user, verdict)
+    }
+}
+
+impl Request for SecondFactor {
+    type Reply = SecondFactorResult;
+
+    fn queue_key(&self) -> Option<String> {
+        let Administrator { login, realm, .. } = &self.administrator;
+        Some(queue_key(&UserParams { realm: Some(realm.clone()), ..UserParams::login(login) }, None))
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<SecondFactorResult, Stop> {
+        cx.audit.user = self.administrator.login.as_str().into();
+        cx.audit.realm = self.administrator.realm.as_str().into();
+        if !cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name) {
+            return Ok(not_needed(cx));
+        }
+        let Some(user) = self.user(cx)? else {
+            cx.note_failure(FailureReason::UnknownUser);
+            return Ok(SecondFactorResult::Rejected);
+        };
+        // Fail closed: a policy whose condition could not be evaluated might apply.
+        if !is_on(cx, &MFA_LOGIN, PolicyTarget::user(&user))? && !cx.resolver_unavailable {
+            return Ok(not_needed(cx));
+        }
+        let enrollment = Enrollment::of(cx, &user)?;
+        if enrollment.any == TokenOwnership::NoTokens {
+            return Ok(not_needed(cx));
+        }
+        let Some(otp) = self.otp.as_ref().filter(|otp| !otp.expose().is_empty()) else {
+            cx.audit.action_detail = SECOND_FACTOR_NEEDED.into();
+            return Ok(SecondFactorResult::Needed { prompt: String::new(), transaction: None });
+        };
+        let verdict = self.check(cx, &user, &enrollment, otp)?;
+        Ok(match verdict.challenges().first() {
+            _ if verdict.accepted => SecondFactorResult::Accepted,
+            Some(challenge) => SecondFactorResult::Needed {
+                prompt: challenge.message.to_string(),
+                transaction: Some(challenge.transaction_id.to_string()),
+            },
+            None => SecondFactorResult::Rejected,
+        })
+    }
+}
+
+fn not_needed(cx: &mut Context<'_>) -> SecondFactorResult {
+    cx.audit.success = true;
+    SecondFactorResult::NotNeeded
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::fixtures::{add_policy, root, with_admins};
+    use crate::decide::tokens::verify_enrollment::VerifyEnrollment;
+    use crate::test_state::TestState;
+    use crate::token::init::{Init, SeedSource};
+
+    /// The RFC 4226 test key in hex, and its first codes.
+    const SEED: &str = "3132333435363738393031323334353637383930";
+    const CODES: [&str; 2] = ["755224", "287082"];
+
+    fn enroll(state: &mut TestState, verify: Option<bool>) {
+        let request = Init {
+            serial: Some("A1".to_owned()),
+            seed: SeedSource { provided: Some(SEED.into()), generate: false },
+            otplen: Some(6),
+            user: UserParams { user: "root".into(), realm: Some(root().realm), res_conf: None },
+            verify,
+            ..Init::default()
+        };
+        state.run(&request).unwrap();
+    }
+
+    fn step(state: &mut TestState, otp: Option<&str>) -> SecondFactorResult {
+        let request =
+            SecondFactor { administrator: root(), otp: otp.map(SecretText::from), transaction: None };
+        state.run(&request).unwrap()
+    }
+
+    #[test]
+    fn mfa_login_applies_to_administrators_with_a_token() {
+        let mut state = with_admins();
+        let missing = SecondFactorResult::Needed { prompt: String::new(), transaction: None };
+        add_policy(&mut state, "p", "authentication", "mfa_login", &root().realm);
+        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "without a token");
+        enroll(&mut state, Some(true));
+        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "the token is not confirmed yet");
+        state.run(&VerifyEnrollment { serial: Some("A1".to_owned()), otp: CODES[0].into() }).unwrap();
+        assert_eq!(step(&mut state, None), missing);
+        assert_eq!(step(&mut state, Some("")), missing);
+        assert_eq!(
+            step(&mut state, Some(CODES[0])),
+            SecondFactorResult::Rejected,
+            "the code was already used"
+        );
+        assert_eq!(step(&mut state, Some(CODES[1])), SecondFactorResult::Accepted);
+        assert_eq!(step(&mut state, Some(CODES[1])), SecondFactorResult::Rejected);
+        add_policy(&mut state, "p", "authentication", "mfa_login=false", &root().realm);
+        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "without the policy");
+    }
+}

@@ -1,0 +1,179 @@
+//! The `forward_server` policy: forwards logins to another server.
+
+use serde_json::Value;
+
+use super::attempt::append_audit_detail;
+use super::authorize::LoginDetail;
+use super::validate::{Check, Verdict};
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::pin::is_unreadable;
+use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
+use crate::decision::Stop;
+use crate::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
+use crate::policy::catalogue::authentication::{FORWARD_ON_NO_TOKEN, FORWARD_SERVER};
+use crate::policy::forward_server::{SEAL_CONTEXT, Server, servers};
+use crate::secret::{Purpose, SealError, Sealed, SecretText};
+use crate::url_password::UrlParts;
+
+/// Forwards the login if the policy applies regardless of the user's local tokens.
+pub(crate) fn try_forward(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    check: &Check,
+) -> Result<Option<Verdict>, Stop> {
+    if is_on(cx, &FORWARD_ON_NO_TOKEN, PolicyTarget::user(user))? {
+        return Ok(None);
+    }
+    query_servers(cx, user, check)
+}
+
+pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let target = PolicyTarget::user(user);
+    Ok(!is_on(cx, &FORWARD_ON_NO_TOKEN, target)? && value(cx, &FORWARD_SERVER, target)?.is_some())
+}
+
+/// Forwards the login of a user without tokens, if the policy applies.
+pub(crate) fn try_forward_without_token(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    check: &Check,
+) -> Result<Option<Verdict>, Stop> {
+    query_servers(cx, user, check)
+}
+
+/// Queries the servers listed in the policy. Returns `None` if no policy applies.
+fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
+    let Some(urls) = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))? else { return Ok(None) };
+    let Some(pass) = &check.pass else {
+        cx.note_failure(FailureReason::MissingPass);
+        return Ok(Some(Verdict::default()));
+    };
+    if is_unreadable(cx, pass.expose()) {
+        cx.note_failure(FailureReason::NotForwarded);
+        return Ok(Some(Verdict::default()));
+    }
+    let servers = usable_servers(cx, &urls)?;
+    if servers.is_empty() {
+        cx.note_failure(FailureReason::ForwardMisconfigured);
+        return Ok(Some(Verdict::default()));
+    }
+    let login = ForwardedLogin {
+        // The other server has its own users, so it gets the login name as submitted.
+        user: user.submitted_login.clone(),
+        pass: pass.clone(),
+        transaction: check.transaction_id.clone(),
+        parameters: parameters(user, check),
+    };
+    let reply = match cx.ask(Question::ForwardLogin { servers, login })?.remote()? {
+        Ok(reply) => reply.clone(),
+        Err(problem) => {
+            let problem = problem.to_owned();
+            cx.note(&problem);
+            cx.note_failure(FailureReason::ForwardUnavailable);
+            return Ok(Some(Verdict::default()));
+        }
+    };
+    let verdict = verdict_from_reply(cx, &reply);
+    if verdict.accepted {
+        cx.verified = Some(crate::decision::LoginSubject::User(user.owner.clone()));
+    }
+    Ok(Some(verdict))
+}
+
+/// Returns the servers with decrypted secrets, skipping any whose secret is missing or was encrypted by another
+/// cluster.
+fn usable_servers(cx: &mut Context<'_>, urls: &str) -> Result<Vec<RemoteServer>, Stop> {
+    let configuration = cx.view.configuration();
+    let nas_identifier = configuration.settings.radius_nas_identifier();
+    let mut usable = Vec::new();
+    for server in servers(urls) {
+        usable.push(match server {
+            Server::Http { url, verify_tls, password: None } => RemoteServer::Http { url, verify_tls },
+            Server::Http { url, verify_tls, password: Some(sealed) } => {
+                let Some(password) = decrypt_secret(cx, &sealed, &url)? else { continue };
+                let url =
+                    UrlParts::parse(&url).map_or(url.clone(), |parts| parts.with_password(password.expose()));
+                RemoteServer::Http { url, verify_tls }
+            }
+            Server::Radius { host, port, secret, require_message_authenticator: must_sign } => {
+                let Some(sealed) = secret else {
+                    cx.note(&format!("RADIUS server {host} has no secret"));
+                    continue;
+                };
+                let Some(secret) = decrypt_secret(cx, &sealed, &format!("RADIUS server {host}"))? else {
+                    continue;
+                };
+                let nas_identifier = nas_identifier.to_owned();
+                let must_sign = must_sign || configuration.settings.requires_message_authenticator();
+                RemoteServer::Radius {
+                    host,
+                    port,
+                    secret,
+                    nas_identifier,
+                    require_message_authenticator: must_sign,
+                }
+            }
+        });
+    }
+    Ok(usable)
+}
+
+/// Decrypts a server's secret. Returns `None` if it was encrypted by another cluster.
+fn decrypt_secret(cx: &mut Context<'_>, sealed: &Sealed, server: &str) -> Result<Option<SecretText>, Stop> {
+    match cx.facts.keyring.open(Purpose::Policy, SEAL_CONTEXT, sealed) {
+        Ok(plaintext) => Ok(Some(SecretText::new(String::from_utf8_lossy(&plaintext).into_owned()))),
+        Err(SealError::Corrupt(_)) => {
+            cx.note(&format!("failed to decrypt the secret of {server}"));
+            Ok(None)
+        }
+        Err(error @ SealError::UnknownKey(_)) => Err(error.into()),
+    }
+}
+
+/// Returns the parameters to forward besides user and password: the realm and all other request parameters.
+fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
+    let mut all = vec![("realm".to_owned(), user.realm.to_string())];
+    let optional = [
+        ("serial", check.serial.clone()),
+        ("token_type", check.token_type.clone()),
+        ("transactionid", check.transaction_id.clone()),
+        ("state", check.transaction_id.clone()),
+        ("auth_info", check.auth_info.then(|| "true".to_owned())),
+    ];
+    all.extend(optional.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))));
+    let others = check.options.iter().filter(|(name, _)| *name != "init");
+    all.extend(others.map(|(name, text)| (name.clone(), text.clone())));
+    all
+}
+
+/// Converts the server's reply to a verdict. Its details are passed to the client unchanged.
+fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
+    let (accepted, remote_detail) = match reply {
+        RemoteReply::Accepted => (true, None),
+        RemoteReply::Rejected => (false, None),
+        RemoteReply::Challenged { state, message } => {
+            let remote_detail = serde_json::json!({ "transactionid": state, "message": message });
+            (false, Some(remote_detail.to_string()))
+        }
+        RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
+            Ok(reply) => {
+                let result = |name: &str| reply.pointer(name) == Some(&Value::Bool(true));
+                let remote_detail = reply.get("detail").filter(|remote_detail| remote_detail.is_object());
+                (result("/result/status") && result("/result/value"), remote_detail.map(Value::to_string))
+            }
+            Err(_) => {
+                cx.note("the server's reply is not a valid LinOTP response");
+                (false, None)
+            }
+        },
+    };
+    cx.audit.success = accepted;
+    if accepted {
+        append_audit_detail(cx, "Forwarded, result True");
+    } else {
+        cx.note_failure(FailureReason::ForwardRejected);
+    }
+    Verdict { accepted, detail: remote_detail.map(LoginDetail::Remote), ..Verdict::default() }
+}

@@ -1,0 +1,144 @@
+//! Handles logins by users who have no token.
+
+use super::forward_server::try_forward_without_token;
+use super::token_ownership::TokenOwnership;
+use super::validate::{Check, Verdict, accept_with_detail};
+use super::{autoassign, autoenroll};
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::directory::user::{KnownUser, resolver_ref};
+use crate::decide::pin::is_unreadable;
+use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
+use crate::decision::Stop;
+use crate::facts::Question;
+use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
+use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
+use crate::secret::SecretText;
+
+/// Decides the login of a user who has no token in this realm. The first rule that applies is final.
+pub(crate) fn decide_login(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    check: &Check,
+    ownership: TokenOwnership,
+) -> Result<Verdict, Stop> {
+    if ownership.permits(cx, user, &AUTOASSIGNMENT)?
+        && let Some(verdict) = autoassign::try_with_password(cx, user, check)?
+    {
+        return Ok(verdict);
+    }
+    if let Some(verdict) = autoenroll::try_with_password(cx, user, check, ownership)? {
+        return Ok(verdict);
+    }
+    // These rules apply to logins only. Self-service uses `mfa_passOnNoToken`.
+    let bypass = if check.source.entry.is_login() { find_bypass(cx, user, ownership)? } else { None };
+    match bypass {
+        Some(OtpBypass::Setting) => return Ok(accept_with_detail(cx, "authenticated by PassOnUserNoToken")),
+        Some(OtpBypass::Passthru) if verify_password(cx, user, check.pass.as_ref())? => {
+            return Ok(accept_with_detail(cx, "Authenticated against Resolver"));
+        }
+        Some(OtpBypass::Passthru) => {
+            cx.note_failure(FailureReason::WrongPassword);
+            return Ok(Verdict::default());
+        }
+        Some(OtpBypass::PassOnNoToken) => {
+            return Ok(accept_with_detail(cx, "Authenticated by passOnNoToken policy"));
+        }
+        None => {}
+    }
+    if ownership.permits(cx, user, &FORWARD_SERVER)?
+        && let Some(verdict) = try_forward_without_token(cx, user, check)?
+    {
+        return Ok(verdict);
+    }
+    if ownership == TokenOwnership::OtherRealms {
+        cx.note("the user has tokens in other realms only");
+    } else if ownership == TokenOwnership::Unknown && !cx.resolver_unavailable {
+        cx.note("another user of the same name in the realm has a token");
+    }
+    cx.note_failure(FailureReason::UserHasNoToken);
+    Ok(Verdict::default())
+}
+
+/// A rule that lets users without a token log in without an OTP.
+#[derive(Clone, Copy)]
+enum OtpBypass {
+    /// The `PassOnUserNoToken` setting, which accepts any input.
+    Setting,
+    /// The `passthru` policy, which accepts the resolver password.
+    Passthru,
+    /// The `passOnNoToken` policy, which accepts any input.
+    PassOnNoToken,
+}
+
+impl OtpBypass {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Setting => "PassOnUserNoToken",
+            Self::Passthru => PASSTHRU.name,
+            Self::PassOnNoToken => PASS_ON_NO_TOKEN.name,
+        }
+    }
+}
+
+/// Returns the first bypass that applies to the user.
+fn find_bypass(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    ownership: TokenOwnership,
+) -> Result<Option<OtpBypass>, Stop> {
+    let target = PolicyTarget::user(user);
+    if ownership.is_tokenless(user) && cx.view.configuration().settings.passes_users_without_token() {
+        return Ok(Some(OtpBypass::Setting));
+    }
+    if is_set(cx, &PASSTHRU, target)? && ownership.permits(cx, user, &PASSTHRU)? {
+        return Ok(Some(OtpBypass::Passthru));
+    }
+    let is_enabled =
+        is_on(cx, &PASS_ON_NO_TOKEN, target)? && ownership.permits(cx, user, &PASS_ON_NO_TOKEN)?;
+    Ok(is_enabled.then_some(OtpBypass::PassOnNoToken))
+}
+
+/// Returns the settings and policy actions that may admit a user with no token in this realm, in evaluation order.
+/// The list ends at the first rule that always decides the login.
+pub(super) fn rules_without_token(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    ownership: TokenOwnership,
+) -> Result<Vec<&'static str>, Stop> {
+    let target = PolicyTarget::user(user);
+    let mut rules = Vec::new();
+    if ownership.is_tokenless(user) && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, target)? {
+        rules.push(AUTOASSIGNMENT_WITHOUT_PASSWORD.name);
+    }
+    if is_on(cx, &AUTOASSIGNMENT, target)? && ownership.permits(cx, user, &AUTOASSIGNMENT)? {
+        rules.push(AUTOASSIGNMENT.name);
+    }
+    if autoenroll::is_enabled(cx, user, ownership)? {
+        rules.push(AUTOENROLLMENT.name);
+        return Ok(rules);
+    }
+    if let Some(bypass) = find_bypass(cx, user, ownership)? {
+        rules.push(bypass.name());
+        return Ok(rules);
+    }
+    if value(cx, &FORWARD_SERVER, target)?.is_some() && ownership.permits(cx, user, &FORWARD_SERVER)? {
+        rules.push(FORWARD_SERVER.name);
+    }
+    Ok(rules)
+}
+
+/// Verifies the user's password. An empty password always fails, because directories treat it as an anonymous bind.
+pub(crate) fn verify_password(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    submitted: Option<&SecretText>,
+) -> Result<bool, Stop> {
+    let Some(password) = submitted.filter(|password| !password.expose().is_empty()) else { return Ok(false) };
+    if is_unreadable(cx, password.expose()) {
+        return Ok(false);
+    }
+    let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
+    let (user_id, password) = (user.owner.user_id.clone(), password.clone());
+    cx.ask_bool(Question::CheckPassword { resolver, user_id, password })
+}

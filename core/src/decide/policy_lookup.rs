@@ -1,0 +1,244 @@
+//! Policy lookups for a request. The client, time and user are assembled here, so that no caller can omit one.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use super::directory::{UserLookup, user_by_id, user_by_login};
+use crate::context::Context;
+use crate::decide::directory::user::{KnownUser, realms_of};
+use crate::decision::{Refusal, Stop};
+use crate::facts::Administrator;
+use crate::policy::catalogue::Action;
+use crate::policy::condition::Specificity;
+use crate::policy::query::{Lookup, PolicyValue};
+use crate::policy::value::{ActionValue, ValueType, words};
+use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
+use crate::record::{EntryPoint, TokenV1};
+use crate::resolver_name::{name_of, spec};
+use crate::time_zone::WallTime;
+use crate::user::{Owner, RealmName, ResolverName, UserEntry};
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct PolicyTarget<'a> {
+    pub(crate) user: Option<Identity<'a>>,
+    pub(crate) realm: Option<&'a RealmName>,
+}
+
+impl<'a> PolicyTarget<'a> {
+    pub(crate) fn user(user: &'a KnownUser) -> Self {
+        Self { user: Some(user.identity()), realm: Some(&user.realm) }
+    }
+
+    /// Targets a realm without a user, for unassigned tokens.
+    pub(crate) const fn realm(realm: &'a RealmName) -> Self {
+        Self { user: None, realm: Some(realm) }
+    }
+
+    /// Targets an administrator. The lookup is not restricted to the administrator's own realm.
+    pub(crate) fn administrator(administrator: &'a Administrator) -> Self {
+        let identity = Identity {
+            login: &administrator.login,
+            lowercase_login: administrator.lowercase_login.as_deref(),
+            realm: Some(&administrator.realm),
+            resolver: Some(name_of(&administrator.resolver)),
+            entry: None,
+        };
+        Self { user: Some(identity), realm: None }
+    }
+}
+
+/// Looks up a token's owner. Returns `None` if the token is unassigned or the owner cannot be resolved.
+pub(crate) fn resolve_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<KnownUser>, Stop> {
+    let Some(owner) = &token.owner else { return Ok(None) };
+    let UserLookup::Entry(entry) = user_by_id(cx, owner)? else { return Ok(None) };
+    let Some(realm) = realm_of_owner(cx, token, owner) else { return Ok(None) };
+    let login = entry.login.clone();
+    Ok(Some(KnownUser::new(entry, owner.clone(), realm, &login)))
+}
+
+/// Returns a realm shared by the token and its owner, or else the owner's first realm.
+pub(crate) fn realm_of_owner(cx: &mut Context<'_>, token: &TokenV1, owner: &Owner) -> Option<RealmName> {
+    let realms = realms_of(cx, owner);
+    let common = token.realms.iter().find(|realm| realms.contains(realm));
+    common.or(realms.first()).cloned()
+}
+
+/// Lets policy conditions query resolvers through the request's context.
+impl Directory for Context<'_> {
+    fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
+        let configuration = self.view.configuration();
+        let Some(record) = configuration.resolvers.get(&ResolverName::from(resolver)) else {
+            return Ok(None);
+        };
+        match user_by_login(self, &spec(record.kind, resolver), login)? {
+            UserLookup::Entry(entry) => Ok(Some(entry)),
+            UserLookup::Absent | UserLookup::Unavailable => Ok(None),
+        }
+    }
+}
+
+/// Builds the subject of a lookup from the user and the request's client and time.
+pub(crate) fn subject<'a>(cx: &mut Context<'_>, target: PolicyTarget<'a>) -> Result<Subject<'a>, Stop> {
+    Ok(Subject {
+        user: target.user,
+        realm: target.realm.map(RealmName::as_str),
+        client: parse_client(cx.simulated_client.as_deref().unwrap_or(&cx.facts.caller.client))?,
+        time: Some(local_time(cx)),
+    })
+}
+
+/// Returns the current time in the policies' time zone.
+pub(crate) fn local_time(cx: &mut Context<'_>) -> WallTime {
+    cx.view.configuration().zone.wall_time(cx.facts.now)
+}
+
+/// Parses a client address. Returns `None` for the node's own requests, which have none.
+pub(crate) fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    match text.parse::<IpAddr>() {
+        Ok(address) => Ok(Some(address.to_canonical())),
+        Err(_) => Err(Refusal::Other(format!("the client address '{text}' is not an IP address"))),
+    }
+}
+
+/// Returns an action's value, or `None` if no policy sets it. Conflicting policies are recorded in the audit row.
+pub(crate) fn value<T: ActionValue>(
+    cx: &mut Context<'_>,
+    action: &Action<T>,
+    target: PolicyTarget<'_>,
+) -> Result<Option<T>, Stop> {
+    named_value(cx, action.scope, action.name, target)
+}
+
+/// Like [`value`], for an action whose name is built at run time.
+pub(crate) fn named_value<T: ActionValue>(
+    cx: &mut Context<'_>,
+    scope: Scope,
+    name: &str,
+    target: PolicyTarget<'_>,
+) -> Result<Option<T>, Stop> {
+    let configuration = cx.view.configuration();
+    if !configuration.policies.has_active(scope) {
+        return Ok(None);
+    }
+    let subject = subject(cx, target)?;
+    let found = configuration.policies.named_value::<T>(scope, name, &subject, cx)?;
+    Ok(found.map(|PolicyValue { value, policy, contradicted_by }| {
+        if let Some(other) = contradicted_by {
+            cx.note(&format!("policies {policy} and {other} conflict on {name}; using {policy}"));
+        }
+        value
+    }))
+}
+
+/// Concatenates the list values of all matching policies, regardless of specificity.
+pub(crate) fn merged_list(
+    cx: &mut Context<'_>,
+    action: &Action<Box<str>>,
+    target: PolicyTarget<'_>,
+) -> Result<Vec<Box<str>>, Stop> {
+    Ok(all_values(cx, action, target)?.iter().flat_map(|text| words(text)).map(Box::from).collect())
+}
+
+/// Returns the values of all matching policies, most specific first.
+pub(crate) fn all_values<T: ActionValue>(
+    cx: &mut Context<'_>,
+    action: &Action<T>,
+    target: PolicyTarget<'_>,
+) -> Result<Vec<T>, Stop> {
+    let configuration = cx.view.configuration();
+    if !configuration.policies.may_set(action.scope, action.name) {
+        return Ok(Vec::new());
+    }
+    let subject = subject(cx, target)?;
+    configuration.policies.all_values(action, &subject, cx)
+}
+
+/// Returns an `authentication` policy value for the token's owner, or else for the token's realms. Fails if the realms
+/// disagree.
+pub(crate) fn value_for_token(
+    cx: &mut Context<'_>,
+    name: &str,
+    token: &TokenV1,
+) -> Result<Option<Box<str>>, Stop> {
+    let non_blank = |url: Option<Box<str>>| url.filter(|url| !url.trim().is_empty());
+    if !cx.view.configuration().policies.has_active(Scope::Authentication) {
+        return Ok(None);
+    }
+    if let Some(owner) = resolve_owner(cx, token)? {
+        return Ok(non_blank(named_value(cx, Scope::Authentication, name, PolicyTarget::user(&owner))?));
+    }
+    let no_realm = [RealmName::from(NO_REALM)];
+    let realms = if token.realms.is_empty() { &no_realm[..] } else { &token.realms };
+    let mut found: BTreeMap<Box<str>, Vec<&str>> = BTreeMap::new();
+    for realm in realms {
+        if let Some(url) =
+            non_blank(named_value(cx, Scope::Authentication, name, PolicyTarget::realm(realm))?)
+        {
+            found.entry(url).or_default().push(realm.as_str());
+        }
+    }
+    if found.len() > 1 {
+        let conflicts: Vec<String> =
+            found.iter().map(|(url, realms)| format!("{url} in {}", realms.join(", "))).collect();
+        let text = format!("the token's realms have different values for {name}: {}", conflicts.join("; "));
+        return Err(Refusal::Other(text).into());
+    }
+    Ok(found.into_keys().next())
+}
+
+/// Returns the value of a boolean action, which defaults to false.
+pub(crate) fn is_on(
+    cx: &mut Context<'_>,
+    action: &Action<bool>,
+    target: PolicyTarget<'_>,
+) -> Result<bool, Stop> {
+    Ok(value(cx, action, target)?.unwrap_or(false))
+}
+
+/// Returns true if a presence-only action is set. Policies that set it to false are skipped.
+pub(crate) fn is_set(
+    cx: &mut Context<'_>,
+    action: &Action<bool>,
+    target: PolicyTarget<'_>,
+) -> Result<bool, Stop> {
+    let configuration = cx.view.configuration();
+    if !configuration.policies.has_active(action.scope) {
+        return Ok(false);
+    }
+    let subject = subject(cx, target)?;
+    configuration.policies.is_set(action.scope, action.name, &subject, cx)
+}
+
+/// Returns true if the most specific policy that sets the action names the realm explicitly, rather than by `*`.
+pub(crate) fn has_explicit_realm<T: ActionValue>(
+    cx: &mut Context<'_>,
+    action: &Action<T>,
+    target: PolicyTarget<'_>,
+) -> Result<bool, Stop> {
+    let configuration = cx.view.configuration();
+    let subject = subject(cx, target)?;
+    let lookup = Lookup { set_only: T::KIND == ValueType::Bool, ..Lookup::strict(action.scope, action.name) };
+    let found = configuration.policies.select(&lookup, &subject, cx)?;
+    let has_action = |policy: &Policy| {
+        lookup.set_only || policy.items().is_ok_and(|items| items.get(action.name).is_some())
+    };
+    Ok(found.iter().any(|found| found.realm == Some(Specificity::Exact) && has_action(found.policy)))
+}
+
+/// Like [`value`], for a login at an entry point. Wildcard-realm policies are meant for users and do not apply to admin
+/// sign-in.
+pub(crate) fn value_at<T: ActionValue>(
+    cx: &mut Context<'_>,
+    entry: EntryPoint,
+    action: &Action<T>,
+    target: PolicyTarget<'_>,
+) -> Result<Option<T>, Stop> {
+    if entry == EntryPoint::Admin && !has_explicit_realm(cx, action, target)? {
+        return Ok(None);
+    }
+    value(cx, action, target)
+}

@@ -1,0 +1,171 @@
+//! Counts tokens and their owners by state and realm.
+
+use crate::policy::NO_REALM;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+
+use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead};
+use crate::state::StateRead;
+use crate::user::{Owner, RealmName};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TokenStatus {
+    /// Count owners instead of tokens.
+    users: bool,
+    active: Option<bool>,
+    assigned: Option<bool>,
+}
+
+impl TokenStatus {
+    pub const TOTAL: Self = Self { users: false, active: None, assigned: None };
+    pub const USERS: Self = Self { users: true, active: None, assigned: None };
+
+    /// Every state that can be requested.
+    pub const ALL: [Self; 10] = [
+        Self::TOTAL,
+        Self::USERS,
+        Self::of(Some(true), None),
+        Self::of(Some(false), None),
+        Self::of(None, Some(true)),
+        Self::of(None, Some(false)),
+        Self::of(Some(true), Some(true)),
+        Self::of(Some(true), Some(false)),
+        Self::of(Some(false), Some(true)),
+        Self::of(Some(false), Some(false)),
+    ];
+
+    const fn of(active: Option<bool>, assigned: Option<bool>) -> Self {
+        Self { users: false, active, assigned }
+    }
+
+    /// Reads `total`, `total users`, or one or two of `active`, `inactive`, `assigned`, `unassigned` joined by `&`, in
+    /// either order.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        match text.trim() {
+            "total" => return Some(Self::TOTAL),
+            "total users" => return Some(Self::USERS),
+            _ => {}
+        }
+        let mut status = Self::TOTAL;
+        for word in text.split('&') {
+            let (field, value) = match word.trim() {
+                "active" => (&mut status.active, true),
+                "inactive" => (&mut status.active, false),
+                "assigned" => (&mut status.assigned, true),
+                "unassigned" => (&mut status.assigned, false),
+                _ => return None,
+            };
+            if field.replace(value).is_some() {
+                return None;
+            }
+        }
+        Some(status)
+    }
+
+    /// Returns true if `text` combines mutually exclusive states, such as `active&inactive`.
+    #[must_use]
+    pub fn is_contradiction(text: &str) -> bool {
+        let words: Vec<&str> = text.split('&').map(str::trim).collect();
+        let has = |both: [&str; 2]| both.iter().all(|one| words.contains(one));
+        words.iter().all(|word| !word.starts_with("total") && Self::parse(word).is_some())
+            && (has(["active", "inactive"]) || has(["assigned", "unassigned"]))
+    }
+
+    /// Returns the canonical name, with `active` or `inactive` first.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match (self.users, self.active, self.assigned) {
+            (true, _, _) => "total users",
+            (false, None, None) => "total",
+            (false, Some(true), None) => "active",
+            (false, Some(false), None) => "inactive",
+            (false, None, Some(true)) => "assigned",
+            (false, None, Some(false)) => "unassigned",
+            (false, Some(true), Some(true)) => "active&assigned",
+            (false, Some(true), Some(false)) => "active&unassigned",
+            (false, Some(false), Some(true)) => "inactive&assigned",
+            (false, Some(false), Some(false)) => "inactive&unassigned",
+        }
+    }
+
+    fn matches(self, token: &TokenHead<'_>) -> bool {
+        self.active.is_none_or(|active| active == token.active)
+            && self.assigned.is_none_or(|assigned| assigned == token.owner.is_some())
+    }
+}
+
+pub type Counts = BTreeMap<TokenStatus, u64>;
+
+#[derive(Debug, Default)]
+pub(crate) struct Tally {
+    tokens: Counts,
+    owners: BTreeSet<Owner>,
+}
+
+impl Tally {
+    pub(crate) fn add(&mut self, statuses: &BTreeSet<TokenStatus>, token: &TokenHead<'_>) {
+        for status in statuses {
+            if status.users {
+                self.owners.extend(token.owner.map(OwnerHead::to_owner));
+            } else if status.matches(token) {
+                *self.tokens.entry(*status).or_default() += 1;
+            }
+        }
+    }
+
+    /// Returns the count for each requested status, including zeros.
+    pub(crate) fn counts(self, statuses: &BTreeSet<TokenStatus>) -> Counts {
+        let users = u64::try_from(self.owners.len()).unwrap_or(u64::MAX);
+        let number = |status: &TokenStatus| {
+            if status.users { users } else { self.tokens.get(status).copied().unwrap_or_default() }
+        };
+        statuses.iter().map(|status| (*status, number(status))).collect()
+    }
+}
+
+/// Returns true if a token is counted under a realm, or under [`NO_REALM`].
+pub(crate) fn is_in_realm(token: &TokenHead<'_>, realm: &RealmName) -> bool {
+    token.realms.contains(&realm.as_str().into()) || (token.realms.is_empty() && realm.as_str() == NO_REALM)
+}
+
+type TokenVisitor<'a> = &'a mut dyn FnMut(&str, &TokenHead<'_>);
+
+pub(crate) fn each_token(state: &dyn StateRead, visit: TokenVisitor<'_>) {
+    state.tokens("", &mut |serial, _, token, _| {
+        visit(serial, &token);
+        ControlFlow::Continue(())
+    });
+}
+
+pub(crate) fn each_token_in_realm(state: &dyn StateRead, realm: &RealmName, visit: TokenVisitor<'_>) {
+    if realm.as_str() == NO_REALM {
+        return each_token(state, &mut |serial, token| {
+            if token.realms.is_empty() {
+                visit(serial, token);
+            }
+        });
+    }
+    for key in state.index(&IndexKey::TokensInRealm(realm.clone())).1 {
+        let record = state.record(&key).map(|slot| slot.record);
+        if let (Key::Token(serial), Some(Record::Token(token))) = (&key, record) {
+            visit(serial.as_str(), &TokenHead::from(&*token));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn status_names_round_trip() {
+        for status in TokenStatus::ALL {
+            assert_eq!(TokenStatus::parse(status.name()), Some(status));
+        }
+        assert_eq!(TokenStatus::parse("unassigned&active"), TokenStatus::parse(" active & unassigned "));
+        for unknown in ["", "all", "active&inactive", "active&active", "total&active", "Active", "active&"] {
+            assert_eq!(TokenStatus::parse(unknown), None, "{unknown}");
+        }
+    }
+}

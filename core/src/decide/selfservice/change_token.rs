@@ -1,0 +1,204 @@
+//! Changes that users make to their own tokens.
+
+use std::collections::BTreeSet;
+
+use crate::context::Context;
+use crate::decide::directory::user::UserParams;
+use crate::decide::messages::notifications::{TokenEvent, notify_owner};
+use crate::decide::pin::store_device_pin;
+use crate::decide::rights::token_selection::audit_serials;
+use crate::decide::selfservice::pin_rule::set_pin;
+use crate::decide::selfservice::session::{SelfServiceAction, Session};
+use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
+use crate::decide::tokens::enroll::truncate_description;
+use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_realm_limits};
+use crate::decide::tokens::lifecycle::hashed_pin;
+use crate::decide::tokens::resync::Resync;
+use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::selfservice::{
+    DELETE, DISABLE, ENABLE, RESET, RESYNC, SET_DESCRIPTION, SET_MOTP_PIN, SET_OTP_PIN, UNASSIGN,
+};
+use crate::record::{SessionStage, TokenType, TokenV1};
+use crate::secret::SecretText;
+use crate::user::Serial;
+
+/// Changes one of the user's tokens. Replies false only if a resync did not find the two codes.
+#[derive(Clone, Debug)]
+pub struct ChangeToken {
+    /// Not needed for changes that apply to all tokens.
+    pub serial: Option<String>,
+    pub change: Change,
+}
+
+/// A change to a token. `None` means that the parameter was missing.
+#[derive(Clone, Debug)]
+pub enum Change {
+    Enable,
+    Disable,
+    /// Disables a lost device and ends all other sessions, since the device may be signed in.
+    Block,
+    Delete,
+    Reset,
+    /// Unassigns the token, and sets or clears its PIN.
+    Unassign(Option<SecretText>),
+    Pin(Option<SecretText>),
+    AllPins(SecretText),
+    /// Sets the PIN that is typed into an mOTP app.
+    DevicePin(Option<SecretText>),
+    Description(Option<String>),
+    /// Resynchronizes the token from two consecutive codes.
+    Resync(Option<SecretText>, Option<SecretText>),
+    /// Resynchronizes whichever token matches, and unlocks it if permitted. Allowed after the password step, because an
+    /// out-of-sync token cannot complete a sign-in.
+    ResyncAny(SecretText, SecretText),
+}
+
+impl Change {
+    /// Returns the required permission, whether a recent second factor is required, and the notification to send.
+    ///
+    /// Blocking a lost phone needs no second factor. Unlocking does, or the password alone would allow unlimited
+    /// guesses.
+    const fn requirements(&self) -> (&'static str, bool, Option<TokenEvent>) {
+        match self {
+            Self::Enable => (ENABLE.name, true, Some(TokenEvent::Enabled)),
+            Self::Disable | Self::Block => (DISABLE.name, false, Some(TokenEvent::Disabled)),
+            Self::Delete => (DELETE.name, true, Some(TokenEvent::Removed)),
+            Self::Reset => (RESET.name, true, None),
+            Self::Unassign(_) => (UNASSIGN.name, true, Some(TokenEvent::Removed)),
+            Self::Pin(_) | Self::AllPins(_) => (SET_OTP_PIN.name, true, Some(TokenEvent::PinChanged)),
+            Self::DevicePin(_) => (SET_MOTP_PIN.name, true, Some(TokenEvent::PinChanged)),
+            Self::Description(_) => (SET_DESCRIPTION.name, false, None),
+            Self::Resync(..) | Self::ResyncAny(..) => (RESYNC.name, false, None),
+        }
+    }
+}
+
+impl SelfServiceAction for ChangeToken {
+    type Reply = bool;
+
+    fn is_allowed_at(&self, stage: SessionStage) -> bool {
+        stage == SessionStage::Password && matches!(self.change, Change::ResyncAny(..))
+    }
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<bool, Stop> {
+        let (right, needs_factor, event) = self.change.requirements();
+        cx.audit.serial = self.serial.as_deref().unwrap_or_default().into();
+        session.require(cx, right)?;
+        let tokens = match matches!(self.change, Change::AllPins(_) | Change::ResyncAny(..)) {
+            true => session.tokens(cx)?,
+            false => vec![session.token(cx, self.serial.as_deref())?],
+        };
+        if needs_factor {
+            session.require_fresh(cx)?;
+        }
+        let mut changed = Vec::new();
+        for (serial, token) in tokens {
+            if self.apply(cx, session, &serial, &token)? {
+                changed.push((cx.view.token(&serial) != Some(token), serial));
+            }
+        }
+        if self.serial.is_none() {
+            audit_serials(cx, &changed.iter().map(|(_, serial)| serial.clone()).collect::<Vec<_>>());
+        }
+        if let (Some(event), Some((_, serial))) =
+            (event, changed.iter().find(|(is_different, _)| *is_different))
+        {
+            notify_owner(cx, &session.user, event, serial)?;
+        }
+        cx.audit.success = !changed.is_empty();
+        Ok(cx.audit.success)
+    }
+}
+
+impl ChangeToken {
+    fn apply(
+        &self,
+        cx: &mut Context<'_>,
+        session: &Session,
+        serial: &Serial,
+        token: &TokenV1,
+    ) -> Result<bool, Stop> {
+        match &self.change {
+            Change::Enable => enable(cx, session, serial, token)?,
+            Change::Disable => change_token(cx, serial, |token| token.active = false),
+            Change::Block => {
+                change_token(cx, serial, |token| token.active = false);
+                session.end_others(cx);
+                cx.note("reported as lost");
+            }
+            Change::Delete => remove_token(cx, serial),
+            Change::Reset => clear_failures(cx, serial),
+            Change::Unassign(pin) => {
+                let pin = pin.as_ref().map(|pin| hashed_pin(cx, pin)).transpose()?;
+                change_token(cx, serial, |token| (token.owner, token.pin) = (None, pin.unwrap_or_default()));
+                clear_failures(cx, serial);
+            }
+            Change::Pin(pin) => set_pin(cx, session, serial, require_param(pin.as_ref(), "userpin")?)?,
+            // This token's PIN is a complete credential, so it must not be set to the PIN that accompanies OTPs.
+            Change::AllPins(_) if token.token_type.rules().profile().always_checks_pin => return Ok(false),
+            Change::AllPins(pin) => set_pin(cx, session, serial, pin)?,
+            Change::DevicePin(_) if token.token_type != TokenType::Motp => {
+                return Err(Refusal::Unsupported {
+                    operation: "setmpin",
+                    token_type: token.token_type.name(),
+                }
+                .into());
+            }
+            Change::DevicePin(pin) => {
+                let sealed = store_device_pin(cx, serial, require_param(pin.as_ref(), "pin")?)?;
+                change_token(cx, serial, |token| token.user_pin = Some(sealed));
+            }
+            Change::Description(text) => {
+                let text = truncate_description(require_param(text.as_ref(), "description")?);
+                change_token(cx, serial, |token| token.description = text);
+            }
+            Change::Resync(first, second) => {
+                return resync(
+                    cx,
+                    serial,
+                    require_param(first.as_ref(), "otp1")?,
+                    require_param(second.as_ref(), "otp2")?,
+                );
+            }
+            Change::ResyncAny(first, second) => {
+                if !token.active || !resync(cx, serial, first, second)? {
+                    return Ok(false);
+                }
+                if session.may(cx, RESET.name)? {
+                    clear_failures(cx, serial);
+                }
+            }
+        }
+        Ok(true)
+    }
+}
+
+fn require_param<T>(value: Option<T>, name: &'static str) -> Result<T, Refusal> {
+    value.ok_or(Refusal::MissingParameter(name))
+}
+
+fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &TokenV1) -> Result<(), Stop> {
+    if token.active {
+        return Ok(());
+    }
+    if is_unverified(&token.info) || token.token_type.rules().pending_state(&token.info).is_some() {
+        return Err(Refusal::Other(format!(
+            "token {serial} cannot be enabled until its enrollment is complete"
+        ))
+        .into());
+    }
+    let scope = EnrollmentScope::of(cx, Some(&session.user), &UserParams::default());
+    check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
+    change_token(cx, serial, |token| token.active = true);
+    Ok(())
+}
+
+fn resync(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    first: &SecretText,
+    second: &SecretText,
+) -> Result<bool, Stop> {
+    Resync { otp1: first.clone(), otp2: second.clone(), ..Resync::default() }.resync_token(cx, serial)
+}

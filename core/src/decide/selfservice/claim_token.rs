@@ -1,0 +1,94 @@
+//! Lets users claim an unassigned token, such as a device they were given to register themselves.
+
+use crate::context::Context;
+use crate::decide::directory::user::UserParams;
+use crate::decide::login::validate::UsedToken;
+use crate::decide::messages::notifications::{TokenEvent, notify_owner};
+use crate::decide::selfservice::pin_rule::set_pin;
+use crate::decide::selfservice::session::{SelfServiceAction, Session};
+use crate::decide::stored::tokens::{change_token, clear_failures};
+use crate::decide::tokens::enroll::truncate_description;
+use crate::decide::tokens::enrollment_policies::EnrollmentScope;
+use crate::decide::tokens::find_by_otp::SerialByOtp;
+use crate::decide::tokens::lifecycle::check_assignment_limits;
+use crate::decide::tokens::pending::EnrollmentOrigin;
+use crate::decision::{Refusal, Stop, required};
+use crate::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
+use crate::secret::SecretText;
+use crate::user::Serial;
+
+/// `userservice/assign`.
+#[derive(Clone, Debug, Default)]
+pub struct ClaimToken {
+    pub serial: Option<String>,
+    pub description: Option<String>,
+    pub pin: Option<SecretText>,
+}
+
+impl SelfServiceAction for ClaimToken {
+    type Reply = ();
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<(), Stop> {
+        session.require(cx, ASSIGN.name)?;
+        let (serial, user) =
+            (Serial::from(required(self.serial.as_deref(), "serial")?.trim()), &session.user);
+        cx.audit.serial = serial.as_str().into();
+        session.require_fresh(cx)?;
+        let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
+        if !token.realms.is_empty() && !token.realms.contains(&user.realm) {
+            return Err(Refusal::TokenInOtherRealm.into());
+        }
+        if token.owner.is_some() {
+            return Err(Refusal::TokenAlreadyAssigned.into());
+        }
+        cx.audit.token_type = token.token_type.stored_name().into();
+        crate::decide::tokens::pending::discard(
+            cx,
+            user,
+            &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
+        )?;
+        let (scope, realms) =
+            (EnrollmentScope::of(cx, Some(user), &UserParams::default()), vec![user.realm.clone()]);
+        check_assignment_limits(cx, &scope, std::slice::from_ref(&serial), &realms)?;
+        change_token(cx, &serial, |token| {
+            (token.owner, token.realms) = (Some(user.owner.clone()), realms);
+            if let Some(description) = &self.description {
+                token.description = truncate_description(description);
+            }
+        });
+        if let Some(pin) = self.pin.as_ref().filter(|pin| !pin.expose().is_empty()) {
+            set_pin(cx, session, &serial, pin)?;
+        }
+        clear_failures(cx, &serial);
+        cx.audit.success = true;
+        notify_owner(cx, user, TokenEvent::Added, &serial)
+    }
+}
+
+/// `userservice/getSerialByOtp`: finds the unassigned token in the user's realm that matches an OTP, without consuming
+/// the OTP.
+#[derive(Clone, Debug, Default)]
+pub struct FindUnassigned {
+    pub otp: Option<SecretText>,
+    pub token_type: Option<String>,
+}
+
+impl SelfServiceAction for FindUnassigned {
+    type Reply = Option<Serial>;
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Option<Serial>, Stop> {
+        session.require(cx, GET_SERIAL.name)?;
+        let otp = required(self.otp.as_ref().map(SecretText::expose), "otp")?;
+        let search = SerialByOtp {
+            token_type: self.token_type.clone(),
+            assigned: Some(false),
+            ..SerialByOtp::default()
+        };
+        let mut hits = search.matching_tokens(cx, otp, search.requested_type()?, Some(&session.user.realm));
+        if hits.len() > 1 {
+            return Err(Refusal::SeveralTokens.into());
+        }
+        cx.audit.success = true;
+        Ok(hits.pop().map(|(serial, token)| UsedToken::record(cx, &serial, token.token_type).serial))
+    }
+}

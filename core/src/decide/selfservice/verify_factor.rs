@@ -1,0 +1,420 @@
+//! Verifies a second factor to sign in, confirm a change, test a token or complete an enrollment.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::rights;
+use crate::audit::CHALLENGE_CREATED;
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::challenge;
+use crate::decide::challenge::origin::{self, Responder};
+use crate::decide::challenge::{ChallengeReply, StoredChallenge, TokenToChallenge};
+use crate::decide::login::forward_server::try_forward_without_token;
+use crate::decide::login::transaction::{ChallengeStatus, status};
+use crate::decide::login::validate::{Check, UsedToken, Verdict, accept_with_detail};
+use crate::decide::login::without_pin;
+use crate::decide::selfservice::account::unusable_reason;
+use crate::decide::selfservice::pin_rule::set_first_pin;
+use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream, select_token};
+use crate::decide::stored::sessions::{IssuedSession, SessionKind};
+use crate::decide::tokens::pending;
+use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::usage::lockout::effective_fail_count;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::selfservice::VERIFY;
+use crate::record::{SessionStage, TokenType, TokenV1};
+use crate::secret::SecretText;
+use crate::token::LoginModes;
+use crate::user::{Serial, TransactionId};
+
+/// The prompt for a token that needs no challenge.
+const PROMPT: &str = "Please enter your otp";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VerifyPurpose {
+    /// The second step of sign-in, or a later step-up.
+    SignIn,
+    /// `verify`: checks that a token works.
+    Test,
+    /// `activate_init`: confirms that a newly paired phone works.
+    Activate,
+    /// `finishocra2token`: completes an OCRA2 enrollment.
+    FinishOcra,
+}
+
+#[derive(Clone, Debug)]
+pub enum VerifyStep {
+    /// Issues a challenge. Its text is fixed, or anyone with the password could display arbitrary text on the phone.
+    Challenge,
+    /// Submits an OTP or a passkey assertion.
+    Answer(SecretText),
+    /// Collects a response that the phone sent directly to the server.
+    Collect,
+}
+
+#[derive(Clone, Debug)]
+pub struct VerifyFactor {
+    pub purpose: VerifyPurpose,
+    pub step: VerifyStep,
+    /// The token to use. Defaults to the transaction's tokens, or to all tokens for a sign-in.
+    pub serial: Option<String>,
+    /// Restricts a sign-in to tokens of this effective type.
+    pub effective_type: Option<TokenType>,
+    pub transaction: Option<String>,
+    /// The PIN of a token that is being set up.
+    pub pin: Option<SecretText>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct VerifyOutcome {
+    pub accepted: bool,
+    pub prompt: Option<FactorPrompt>,
+    pub new_session: Option<IssuedSession>,
+    /// The resulting fail counter, if exactly one token was checked.
+    pub fail_count: u32,
+}
+
+#[derive(Clone, Debug)]
+pub struct FactorPrompt {
+    /// The challenge, unless the token needs none.
+    pub challenge: Option<ChallengeReply>,
+    /// The prompt for a token that needs no challenge.
+    pub prompt: &'static str,
+    /// The token types that can respond.
+    pub types: Vec<TokenType>,
+}
+
+/// Returns true if devices of this type send their response directly to the server.
+#[must_use]
+pub const fn responds_out_of_band(token_type: TokenType) -> bool {
+    matches!(token_type, TokenType::Push | TokenType::Qr)
+}
+
+type Tokens = Vec<(Serial, Arc<TokenV1>)>;
+
+impl SelfServiceAction for VerifyFactor {
+    type Reply = VerifyOutcome;
+
+    fn is_allowed_at(&self, stage: SessionStage) -> bool {
+        matches!(
+            (stage, self.purpose),
+            (SessionStage::Password, VerifyPurpose::SignIn) | (SessionStage::Invited, VerifyPurpose::Test)
+        )
+    }
+
+    fn on_delivery_failure(mut reply: VerifyOutcome, id: &TransactionId) -> VerifyOutcome {
+        reply.prompt = reply.prompt.and_then(|prompt| {
+            let remaining = Verdict { challenge: prompt.challenge, ..Verdict::default() }
+                .without_challenge(id)
+                .challenge?;
+            Some(FactorPrompt { challenge: Some(remaining), ..prompt })
+        });
+        reply
+    }
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<VerifyOutcome, Stop> {
+        let is_userservice_login =
+            self.purpose == VerifyPurpose::SignIn && session.kind == SessionKind::Userservice;
+        if is_userservice_login && session.record.stage == SessionStage::Complete {
+            return Err(Refusal::Other("the session is already signed in".to_owned()).into());
+        }
+        let session_transaction = session.record.pending_challenge.as_ref().map(ToString::to_string);
+        let transaction = match self.step {
+            VerifyStep::Challenge => None,
+            VerifyStep::Answer(_) if self.purpose != VerifyPurpose::SignIn => self.transaction.clone(),
+            VerifyStep::Answer(_) if !is_userservice_login && self.transaction.is_none() => None,
+            // Use only this session's transaction. Any other was confirmed for a different login.
+            VerifyStep::Answer(_) | VerifyStep::Collect => session_transaction,
+        };
+        let transaction = transaction.as_deref();
+        let tokens = self.tokens(cx, session, transaction)?;
+        let types: Vec<TokenType> =
+            tokens.iter().map(|(_, token)| without_pin::effective_token(cx, token).token_type).collect();
+        let needs_challenge = is_userservice_login
+            || types.iter().any(|known| known.rules().profile().modes == LoginModes::Challenge);
+        let verdict = match &self.step {
+            VerifyStep::Challenge if !needs_challenge => {
+                let factor_prompt = Some(FactorPrompt { challenge: None, prompt: PROMPT, types });
+                return Ok(VerifyOutcome { prompt: factor_prompt, ..VerifyOutcome::default() });
+            }
+            VerifyStep::Challenge => self.issue_challenge(cx, session, &tokens)?,
+            VerifyStep::Answer(submitted) => {
+                self.check_response(cx, session, &tokens, submitted, transaction)?
+            }
+            VerifyStep::Collect => collect(cx, session, &tokens, transaction)?,
+        };
+        let mut outcome = VerifyOutcome { accepted: verdict.accepted, ..VerifyOutcome::default() };
+        if let [(serial, token)] = tokens.as_slice() {
+            outcome.fail_count =
+                effective_fail_count(token.fail_count_max, &cx.view.usage(serial), cx.facts.now);
+        }
+        if verdict.accepted {
+            session.confirm(cx);
+            if session.record.stage == SessionStage::Password {
+                session.record.stage = SessionStage::Complete;
+                outcome.new_session = Some(session.reissue(cx)?);
+            }
+        } else if let Some(challenge) = verdict.challenge {
+            let id = challenge.transaction_id();
+            if session.record.pending_challenge.as_ref() != Some(id) {
+                session.record.pending_challenge = Some(id.clone());
+                outcome.new_session = is_userservice_login.then(|| session.reissue(cx)).transpose()?;
+            }
+            outcome.prompt = Some(FactorPrompt { challenge: Some(challenge), prompt: PROMPT, types });
+        }
+        Ok(outcome)
+    }
+}
+
+impl VerifyFactor {
+    #[must_use]
+    pub const fn new(purpose: VerifyPurpose, step: VerifyStep, serial: Option<String>) -> Self {
+        Self { purpose, step, serial, effective_type: None, transaction: None, pin: None }
+    }
+
+    /// Returns the tokens to check, provided that the session may use them for this purpose.
+    fn tokens(
+        &self,
+        cx: &mut Context<'_>,
+        session: &Session,
+        transaction: Option<&str>,
+    ) -> Result<Tokens, Stop> {
+        let mut tokens = if self.purpose == VerifyPurpose::SignIn {
+            session.second_factors(cx)?
+        } else {
+            session.tokens(cx)?
+        };
+        if self.serial.is_none() && transaction.is_some() {
+            tokens
+                .retain(|(serial, token)| !challenges(cx, session, (serial, token), transaction).is_empty());
+        } else if self.serial.is_some() || self.purpose != VerifyPurpose::SignIn {
+            tokens = vec![select_token(cx, tokens, self.serial.as_deref())?];
+        }
+        if self.purpose == VerifyPurpose::SignIn {
+            tokens.retain(|(_, token)| {
+                token.active
+                    && self.effective_type.is_none_or(|requested| {
+                        without_pin::effective_token(cx, token).token_type == requested
+                    })
+            });
+            return Ok(tokens);
+        }
+        let [(serial, token)] = tokens.as_slice() else {
+            return Err(Refusal::Other(
+                "the transaction id does not match exactly one open challenge".to_owned(),
+            )
+            .into());
+        };
+        if !session.is_enrolling(serial, token) {
+            self.require_right(cx, session, token)?;
+        } else if !matches!(self.step, VerifyStep::Challenge) || responds_out_of_band(token.token_type) {
+            session.require_can_finish(cx, token)?;
+            // The PIN is submitted with the final form.
+            set_first_pin(cx, session, (serial, token), self.pin.as_ref())?;
+        }
+        Ok(cx.view.token(serial).map(|token| (serial.clone(), token)).into_iter().collect())
+    }
+
+    fn require_right(&self, cx: &mut Context<'_>, session: &Session, token: &TokenV1) -> Result<(), Stop> {
+        let unsupported =
+            Refusal::Unsupported { operation: "activation", token_type: token.token_type.name() };
+        let is_unfinished = token.token_type.rules().pending_state(&token.info).is_some();
+        match (self.purpose, rights::activate_action(token.token_type)) {
+            (VerifyPurpose::FinishOcra, _) if token.token_type == TokenType::Ocra2 => {
+                session.require(cx, &rights::enroll_action(TokenType::Ocra2))
+            }
+            // Anyone who knows the serial can pair LinOTP's app, so activation is the step that adds a login method.
+            (VerifyPurpose::Activate | VerifyPurpose::Test, Some(right)) if is_unfinished => {
+                session.require(cx, right)?;
+                session.require_fresh(cx)
+            }
+            (VerifyPurpose::Activate, Some(right)) => session.require(cx, right),
+            (VerifyPurpose::Activate | VerifyPurpose::FinishOcra, _) => Err(unsupported.into()),
+            (VerifyPurpose::Test | VerifyPurpose::SignIn, _) if is_unverified(&token.info) => Ok(()),
+            (VerifyPurpose::Test | VerifyPurpose::SignIn, _) => session.require(cx, VERIFY.name),
+        }
+    }
+
+    fn issue_challenge(
+        &self,
+        cx: &mut Context<'_>,
+        session: &Session,
+        tokens: &Tokens,
+    ) -> Result<Verdict, Stop> {
+        let (mut to_challenge, mut options) = (Vec::new(), BTreeMap::new());
+        let login = &session.user.login;
+        for (serial, token) in tokens {
+            let active_token =
+                TokenV1 { active: token.active || is_unverified(&token.info), ..TokenV1::clone(token) };
+            if let Some(reason) = unusable_reason(cx, serial, &active_token) {
+                cx.note_failure(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
+                continue;
+            }
+            // Only devices with a display get a message. For SMS it would override the policy's text.
+            if matches!(
+                without_pin::effective_token(cx, token).token_type,
+                TokenType::Push | TokenType::Qr | TokenType::Ocra2
+            ) {
+                // An OCRA challenge derived from this text would always be the same, and so would its response.
+                options.insert("challenge_type".to_owned(), "random".to_owned());
+                options.entry("data".to_owned()).or_insert_with(|| match self.purpose {
+                    VerifyPurpose::SignIn => format!("Selfservice Login Request\nUser: {login}"),
+                    VerifyPurpose::Test | VerifyPurpose::Activate | VerifyPurpose::FinishOcra => {
+                        format!(
+                            "Test of a {} token\nSerial: {serial}\nUser: {login}",
+                            token.token_type.name()
+                        )
+                    }
+                });
+            }
+            to_challenge.push(TokenToChallenge {
+                serial: serial.clone(),
+                token: token.clone(),
+                prepared: None,
+            });
+        }
+        if to_challenge.is_empty() {
+            return Ok(Verdict::default());
+        }
+        let auth = session.auth(cx);
+        let challenge = challenge::create(cx, &to_challenge, auth, &options)?;
+        cx.audit.action_detail = CHALLENGE_CREATED.into();
+        Ok(Verdict { challenge: Some(challenge), ..Verdict::default() })
+    }
+
+    fn check_response(
+        &self,
+        cx: &mut Context<'_>,
+        session: &Session,
+        tokens: &Tokens,
+        submitted: &SecretText,
+        transaction: Option<&str>,
+    ) -> Result<Verdict, Stop> {
+        if self.purpose == VerifyPurpose::SignIn
+            && self.serial.is_none()
+            && transaction.is_none()
+            && is_verified_upstream(cx, &session.user)?
+        {
+            let check = Check { pass: Some(submitted.clone()), ..Check::default() };
+            return Ok(try_forward_without_token(cx, &session.user, &check)?.unwrap_or_default());
+        }
+        let is_foreign = transaction.is_some()
+            && transaction != session.record.pending_challenge.as_ref().map(TransactionId::as_str);
+        // An approved push authenticates anyone who supplies its transaction id, regardless of the input.
+        let is_push = tokens
+            .iter()
+            .any(|(_, token)| without_pin::effective_token(cx, token).token_type == TokenType::Push);
+        if submitted.expose().trim().is_empty() || (is_foreign && is_push) {
+            cx.note_failure(FailureReason::UnreadableInput);
+            return Ok(Verdict::default());
+        }
+        let serials: Vec<Serial> = tokens.iter().map(|(serial, _)| serial.clone()).collect();
+        let auth = session.auth(cx);
+        without_pin::check(cx, auth, &serials, submitted, transaction)
+    }
+}
+
+/// Returns the challenges of a token that were opened for this user at this entry point.
+fn challenges(
+    cx: &mut Context<'_>,
+    session: &Session,
+    token: (&Serial, &TokenV1),
+    transaction: Option<&str>,
+) -> Vec<StoredChallenge> {
+    let auth = session.auth(cx);
+    origin::answerable(cx, (auth, Responder::Client), token, transaction)
+}
+
+/// Accepts if a phone has confirmed the transaction.
+fn collect(
+    cx: &mut Context<'_>,
+    session: &Session,
+    tokens: &Tokens,
+    transaction: Option<&str>,
+) -> Result<Verdict, Stop> {
+    for (serial, token) in tokens.iter().filter(|_| transaction.is_some()) {
+        let effective_type = without_pin::effective_token(cx, token).token_type;
+        let found = challenges(cx, session, (serial, token), transaction);
+        if !responds_out_of_band(effective_type)
+            || !found.iter().any(|found| found.record.valid && !found.record.open)
+        {
+            continue;
+        }
+        if effective_type == TokenType::Push {
+            // This consumes the confirmation.
+            let auth = session.auth(cx);
+            return without_pin::check(
+                cx,
+                auth,
+                std::slice::from_ref(serial),
+                &SecretText::default(),
+                transaction,
+            );
+        }
+        UsedToken::record(cx, serial, token.token_type);
+        if is_unverified(&token.info) {
+            pending::finish(cx, &session.user, serial)?;
+        }
+        return Ok(accept_with_detail(cx, "confirmed on the phone"));
+    }
+    cx.note_failure(FailureReason::PushNotConfirmed);
+    Ok(Verdict::default())
+}
+
+/// Polls the status of a transaction's challenges. Clients poll every two seconds, so nothing is written.
+#[derive(Clone, Debug, Default)]
+pub struct PollChallenges {
+    /// Defaults to the session's pending transaction.
+    pub transaction: Option<String>,
+    /// `use_offline`: whether to return data for offline use.
+    pub offline: bool,
+    /// Whether this is part of a sign-in. If so, the password suffices, and only the session's own transaction is
+    /// visible.
+    pub is_sign_in: bool,
+}
+
+/// The reply to [`PollChallenges`].
+#[derive(Clone, Debug, Default)]
+pub struct PollResult {
+    /// The unexpired challenges, answered ones first.
+    pub challenges: Vec<ChallengeStatus>,
+    /// Whether a phone has responded for this session, so that [`VerifyStep::Collect`] should follow.
+    pub can_collect: bool,
+}
+
+impl SelfServiceAction for PollChallenges {
+    type Reply = PollResult;
+    const AUDITED: bool = false;
+
+    fn is_allowed_at(&self, _: SessionStage) -> bool {
+        self.is_sign_in
+    }
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<PollResult, Stop> {
+        let own_id = session.record.pending_challenge.as_ref().map(TransactionId::as_str);
+        let requested = self.transaction.as_deref().or(own_id);
+        let mut result = PollResult::default();
+        if requested.is_none() || (self.is_sign_in && requested != own_id) {
+            return Ok(result);
+        }
+        let tokens: BTreeMap<_, _> =
+            session.tokens(cx)?.into_iter().chain(session.second_factors(cx)?).collect();
+        for (serial, token) in tokens {
+            for found in challenges(cx, session, (&serial, &token), requested) {
+                let mut status = status(&found, token.token_type.stored_name());
+                let is_answered = status.valid && !status.open;
+                result.can_collect |= is_answered
+                    && requested == own_id
+                    && responds_out_of_band(without_pin::effective_token(cx, &token).token_type);
+                if self.offline && is_answered {
+                    let data = crate::decide::login::offline::data(cx, Some(&session.user), &serial)?;
+                    status.offline = data.map(|data| data.info);
+                }
+                result.challenges.push(status);
+            }
+        }
+        result.challenges.sort_by_key(|status| (!status.valid, status.confirmed.is_none()));
+        Ok(result)
+    }
+}

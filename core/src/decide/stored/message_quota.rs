@@ -1,0 +1,111 @@
+//! Per-user rate limits on messages and push prompts. The counters are replicated, so the limits are cluster-wide.
+
+use std::sync::Arc;
+
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decision::Refusal;
+use crate::record::{Key, QuotaV1, Record, TokenV1};
+use crate::time::UnixMillis;
+use crate::user::{Owner, Serial};
+
+/// Rate limit window for push prompts.
+const PROMPT_SECONDS: u64 = 15 * 60;
+
+/// Rate limit window for messages and notices.
+const MESSAGE_SECONDS: u64 = 3600;
+
+/// Maximum number of notification emails per user and window.
+const NOTICES_MAX: usize = 30;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum QuotaKind {
+    Prompt,
+    /// An SMS, an email or a call with an OTP or a link.
+    Message,
+    /// An email about a change to the user's tokens.
+    Notice,
+}
+
+/// The counters of one user. They belong to the user and not to a token, so a new token does not reset them.
+#[derive(Clone, Debug)]
+pub(crate) struct Quota(Key);
+
+impl Quota {
+    pub(crate) fn for_owner(owner: &Owner) -> Self {
+        Self(Key::Quota(owner.key_text()))
+    }
+
+    /// Returns the counters of a token's owner, or of the token if it has no owner.
+    pub(crate) fn for_token(serial: &Serial, token: &TokenV1) -> Self {
+        token.owner.as_ref().map_or_else(|| Self(Key::Quota(format!(" {serial}").into())), Self::for_owner)
+    }
+
+    /// Counts one message or prompt against the quota, or fails if the limit has been reached.
+    pub(crate) fn consume(self, cx: &mut Context<'_>, kind: QuotaKind) -> Result<(), Refusal> {
+        if format_level(cx) < GUARDS_LEVEL {
+            return Ok(());
+        }
+        let (configuration, now) = (cx.view.configuration(), cx.facts.now);
+        let mut quota = self.read(cx).unwrap_or_default();
+        let settings = &configuration.settings;
+        let (times, seconds, limit, name): (&mut Vec<UnixMillis>, _, _, _) = match kind {
+            QuotaKind::Prompt => {
+                (&mut quota.prompts, PROMPT_SECONDS, settings.push_prompts_max(), "push prompts")
+            }
+            QuotaKind::Message => (&mut quota.messages, MESSAGE_SECONDS, settings.messages_max(), "messages"),
+            QuotaKind::Notice => (&mut quota.notices, MESSAGE_SECONDS, NOTICES_MAX, "notices"),
+        };
+        times.retain(|at| now < at.plus_seconds(seconds));
+        if times.len() >= limit {
+            return Err(Refusal::SentTooOften(name));
+        }
+        times.push(now);
+        quota.expires_at = quota.expires_at.max(now.plus_seconds(seconds));
+        cx.view.put(self.0, Record::Quota(Arc::new(quota)));
+        Ok(())
+    }
+
+    /// Records an answered challenge. Only one message is refunded; otherwise one code sent to an attacker's own number
+    /// would pay for many to other numbers.
+    pub(crate) fn record_answer(self, cx: &mut Context<'_>) {
+        self.change(cx, |quota| {
+            quota.prompts.clear();
+            quota.messages.pop();
+        });
+    }
+
+    /// Refunds an item that could not be delivered.
+    pub(crate) fn refund(self, cx: &mut Context<'_>, kind: QuotaKind) {
+        self.change(cx, |quota| {
+            match kind {
+                QuotaKind::Prompt => quota.prompts.pop(),
+                QuotaKind::Message => quota.messages.pop(),
+                QuotaKind::Notice => quota.notices.pop(),
+            };
+        });
+    }
+
+    /// Clears all counters, at an administrator's request.
+    pub(crate) fn reset(self, cx: &mut Context<'_>) {
+        self.change(cx, |quota| *quota = QuotaV1::default());
+    }
+
+    fn read(&self, cx: &mut Context<'_>) -> Option<QuotaV1> {
+        // A transaction's read set is written to the log, and older members cannot decode this key.
+        if format_level(cx) < GUARDS_LEVEL {
+            return None;
+        }
+        let Record::Quota(quota) = cx.view.get(&self.0)? else { return None };
+        Some(Arc::unwrap_or_clone(quota))
+    }
+
+    fn change(self, cx: &mut Context<'_>, change: impl FnOnce(&mut QuotaV1)) {
+        let Some(mut quota) = self.read(cx) else { return };
+        change(&mut quota);
+        if quota.prompts.is_empty() && quota.messages.is_empty() && quota.notices.is_empty() {
+            cx.view.delete(self.0);
+        } else {
+            cx.view.put(self.0, Record::Quota(Arc::new(quota)));
+        }
+    }
+}

@@ -1,0 +1,279 @@
+//! Reading policies: `getPolicy`, `policies_flexi`, `checkPolicy`, `getPolicyDef`.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, non_empty};
+use crate::decide::policy_lookup::{local_time, parse_client};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::catalogue::{Definition, definitions};
+use crate::policy::condition::Specificity;
+use crate::policy::query::{Lookup, Precedence};
+use crate::policy::{Identity, Policy, Scope, Subject};
+use crate::record::Key;
+use crate::user_input::composed;
+
+/// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GetPolicy {
+    /// `name`: exact names, separated by commas.
+    pub name: Option<String>,
+    /// Keeps the policies that match this realm most specifically.
+    pub realm: Option<String>,
+    /// `scope`: the exact scope.
+    pub scope: Option<String>,
+    /// `action`: policies with this action or `*`; anything after a `=` is ignored.
+    pub action: Option<String>,
+    /// Keeps the policies whose user field contains this exact name or `*`.
+    pub user: Option<String>,
+    /// `display_inactive`: includes inactive policies.
+    pub inactive: bool,
+}
+
+/// `system/policies_flexi`: lists the policies for a table, including inactive ones.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListPolicies {
+    /// `name`, `realm` and `scope`, as in [`GetPolicy`].
+    pub filter: GetPolicy,
+    pub sort_by: SortBy,
+    pub descending: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum SortBy {
+    Active,
+    #[default]
+    Name,
+    User,
+    Scope,
+    Action,
+    Realm,
+    Client,
+    Time,
+}
+
+/// `system/checkPolicy`: finds the policies that apply to a hypothetical request. All five parameters are required but
+/// may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CheckPolicy {
+    pub user: Option<String>,
+    pub realm: Option<String>,
+    pub scope: Option<String>,
+    pub action: Option<String>,
+    pub client: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+pub enum PolicyCheckResult {
+    /// Everything is allowed: there is no active policy in the scope.
+    Unrestricted(Scope),
+    /// The matching policies. If there are none, the action is denied.
+    Policies(Vec<Arc<Policy>>),
+}
+
+/// `system/getPolicyDef`: the actions of all scopes, or of one.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GetPolicyDef {
+    pub scope: Option<String>,
+}
+
+impl GetPolicy {
+    fn find(&self, cx: &mut Context<'_>) -> Vec<Arc<Policy>> {
+        let configuration = cx.view.configuration();
+        let names: Option<Vec<&str>> =
+            non_empty(self.name.as_deref()).map(|names| names.split(',').map(str::trim).collect());
+        let action = non_empty(self.action.as_deref())
+            .map(|action| action.split_once('=').map_or(action, |(name, _)| name).trim());
+        let realm = non_empty(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
+        let has_action = |policy: &Policy, action: &str| {
+            policy.items().is_ok_and(|items| items.get(action).is_some() || items.has_wildcard())
+        };
+        let mut found: Vec<(Arc<Policy>, Option<Specificity>)> = Vec::new();
+        for policy in configuration.policies.iter() {
+            let rank = realm.as_deref().map(|realm| policy.realm().specificity(realm));
+            let passes = (self.inactive || policy.fields.active)
+                && names.as_ref().is_none_or(|names| names.contains(&policy.name.as_str()))
+                && non_empty(self.scope.as_deref()).is_none_or(|scope| *policy.fields.scope == *scope)
+                && action.is_none_or(|action| has_action(policy, action))
+                && rank != Some(None);
+            if passes {
+                found.push((policy.clone(), rank.flatten()));
+            }
+        }
+        let most_specific = found.iter().map(|(_, rank)| *rank).max().flatten();
+        let matching = found.into_iter().filter(|(_, rank)| *rank == most_specific).map(|(policy, _)| policy);
+        let user = non_empty(self.user.as_deref()).map(str::trim);
+        matching.filter(|policy| user.is_none_or(|user| lists_user(&policy.fields.user, user))).collect()
+    }
+}
+
+/// Returns true if a policy's user field contains exactly `user` or `*`.
+fn lists_user(column: &str, user: &str) -> bool {
+    let (column, user) = (composed(column), composed(user));
+    column.split(',').any(|part| part == user || part == "*")
+}
+
+impl Request for GetPolicy {
+    /// Ordered by name.
+    type Reply = Vec<Arc<Policy>>;
+    const NEEDS_READ_BARRIER: bool = true;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
+        cx.audit.success = true;
+        Ok(self.find(cx))
+    }
+}
+
+impl SortBy {
+    /// Parses a column name, defaulting to `name`.
+    pub fn parse(text: Option<&str>) -> Result<Self, Refusal> {
+        Ok(match text.unwrap_or_default() {
+            "active" => Self::Active,
+            "" | "name" => Self::Name,
+            "user" => Self::User,
+            "scope" => Self::Scope,
+            "action" => Self::Action,
+            "realm" => Self::Realm,
+            "client" => Self::Client,
+            "time" => Self::Time,
+            other => {
+                return Err(Refusal::invalid("sortname", format!("policies cannot be sorted by '{other}'")));
+            }
+        })
+    }
+
+    fn compare(self, a: &Policy, b: &Policy) -> Ordering {
+        let (one, other) = (&a.fields, &b.fields);
+        match self {
+            Self::Active => one.active.cmp(&other.active),
+            Self::Name => Ordering::Equal,
+            Self::User => one.user.cmp(&other.user),
+            Self::Scope => one.scope.cmp(&other.scope),
+            Self::Action => one.action.cmp(&other.action),
+            Self::Realm => one.realm.cmp(&other.realm),
+            Self::Client => one.client.cmp(&other.client),
+            Self::Time => one.time.cmp(&other.time),
+        }
+        .then(a.name.cmp(&b.name))
+    }
+}
+
+impl Request for ListPolicies {
+    /// All rows, sorted. The caller paginates.
+    type Reply = Vec<Arc<Policy>>;
+    const NEEDS_READ_BARRIER: bool = true;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
+        let mut rows = GetPolicy { inactive: true, ..self.filter.clone() }.find(cx);
+        rows.sort_by(|a, b| self.sort_by.compare(a, b));
+        if self.descending {
+            rows.reverse();
+        }
+        cx.audit.success = true;
+        Ok(rows)
+    }
+}
+
+impl Request for CheckPolicy {
+    type Reply = PolicyCheckResult;
+    const NEEDS_READ_BARRIER: bool = true;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyCheckResult, Stop> {
+        let required = |text: &Option<String>, name| text.clone().ok_or(Refusal::MissingParameter(name));
+        let user = required(&self.user, "user")?;
+        let realm = required(&self.realm, "realm")?.trim().to_lowercase();
+        let scope = required(&self.scope, "scope")?;
+        let action = required(&self.action, "action")?;
+        let address = parse_client(required(&self.client, "client")?.trim())?;
+        let scope =
+            Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("there is no scope '{scope}'")))?;
+        let configuration = cx.view.configuration();
+        cx.audit.success = true;
+        let is_permission_scope = matches!(scope, Scope::Admin | Scope::System);
+        if is_permission_scope && !configuration.policies.has_active(scope) {
+            return Ok(PolicyCheckResult::Unrestricted(scope));
+        }
+        let realm = Some(realm.as_str()).filter(|realm| !realm.is_empty());
+        let action_name = action.split_once('=').map_or(action.as_str(), |(name, _)| name).trim();
+        let lookup = Lookup {
+            scope,
+            action: non_empty(Some(action_name)),
+            set_only: false,
+            selection: Precedence::Strict,
+            all_conditions: is_permission_scope,
+        };
+        let user = composed(user.trim()).into_owned();
+        let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
+        let known = if is_permission_scope { UserResolution::NoUser } else { identify(cx, &params)? };
+        let subject_user = identity(&params.user, realm, SubjectUser::of(cx, &known, &params.user));
+        let wall_time = (!is_permission_scope).then(|| local_time(cx));
+        let subject = Subject { user: subject_user, realm, client: address, time: wall_time };
+        let found = configuration.policies.select(&lookup, &subject, cx)?;
+        let names: Vec<_> = found.iter().map(|found| found.policy.name.clone()).collect();
+        Ok(PolicyCheckResult::Policies(
+            names.iter().filter_map(|name| configuration.policies.get(name).cloned()).collect(),
+        ))
+    }
+}
+
+/// The result of looking up the user in a hypothetical request.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum SubjectUser<'a> {
+    User(&'a KnownUser),
+    /// A local administrator, whose login is never split.
+    Administrator,
+    Unknown,
+}
+
+impl<'a> SubjectUser<'a> {
+    pub(super) fn of(cx: &mut Context<'_>, identified: &'a UserResolution, user: &str) -> Self {
+        match identified {
+            UserResolution::Known(known) => Self::User(known),
+            UserResolution::NoUser if cx.view.get(&Key::Admin(user.into())).is_some() => Self::Administrator,
+            UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => {
+                Self::Unknown
+            }
+        }
+    }
+}
+
+/// Builds the identity for policy matching, including the resolver entry if the user exists.
+pub(super) fn identity<'a>(
+    user: &'a str,
+    realm: Option<&'a str>,
+    known: SubjectUser<'a>,
+) -> Option<Identity<'a>> {
+    if user.is_empty() {
+        return None;
+    }
+    Some(match known {
+        SubjectUser::User(known) => known.identity(),
+        SubjectUser::Administrator => Identity { login: user, realm, ..Identity::default() },
+        SubjectUser::Unknown => match user.rsplit_once('@') {
+            Some((login, suffix)) => Identity { login, realm: Some(suffix), ..Identity::default() },
+            None => Identity { login: user, realm, ..Identity::default() },
+        },
+    })
+}
+
+impl Request for GetPolicyDef {
+    /// The scopes with their actions.
+    type Reply = Vec<(Scope, Vec<&'static Definition>)>;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let scopes: Vec<Scope> = match non_empty(self.scope.as_deref()) {
+            None => Scope::ALL.into_iter().filter(|scope| definitions(*scope).next().is_some()).collect(),
+            Some(name) => {
+                vec![Scope::find(name).ok_or_else(|| Refusal::Other(format!("there is no scope '{name}'")))?]
+            }
+        };
+        cx.audit.success = true;
+        Ok(scopes.into_iter().map(|scope| (scope, definitions(scope).collect())).collect())
+    }
+}

@@ -1,0 +1,73 @@
+//! Finds a user's identities in other resolvers.
+//!
+//! If several resolvers in a realm map a login to the same ID, they refer to the same user. A token may then be stored
+//! under one resolver and a session under another.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::context::Context;
+use crate::decide::admins::end_all_sessions::may_be_administrator;
+use crate::decide::directory::{UserLookup, user_by_id};
+use crate::decision::Stop;
+use crate::record::IndexKey;
+use crate::user::{Owner, ResolverSpec, UserEntry};
+
+/// Maximum number of owner pairs to look up per decision. Above this, equal IDs are assumed to be the same user,
+/// because an unnecessary sign-out is better than a bulk change that times out.
+const LOOKUPS_MAX: usize = 16;
+
+/// Extends `owners` with their identities in other resolvers. Only identities that may have a session are looked up.
+pub(super) fn add_aliases(
+    cx: &mut Context<'_>,
+    mut owners: BTreeSet<Owner>,
+) -> Result<BTreeSet<Owner>, Stop> {
+    let configuration = cx.view.configuration();
+    let mut neighbours: BTreeMap<&ResolverSpec, BTreeSet<&ResolverSpec>> = BTreeMap::new();
+    for realm in configuration.realms.values() {
+        for resolver in &realm.resolvers {
+            neighbours.entry(resolver).or_default().extend(&realm.resolvers);
+        }
+    }
+    let mut pairs = Vec::new();
+    for owner in &owners {
+        for resolver in neighbours.get(&owner.resolver).into_iter().flatten() {
+            let other = Owner { resolver: (*resolver).clone(), user_id: owner.user_id.clone() };
+            if !owners.contains(&other) && may_have_session(cx, &other, owners.len() <= LOOKUPS_MAX) {
+                pairs.push((owner.clone(), other));
+            }
+        }
+    }
+    let should_compare = pairs.len() <= LOOKUPS_MAX;
+    for (owner, other) in pairs {
+        if !should_compare || !are_different(cx, &owner, &other)? {
+            owners.insert(other);
+        }
+    }
+    Ok(owners)
+}
+
+/// Returns true if the owner may have a session. With `is_recorded`, a concurrent sign-in causes a conflict.
+fn may_have_session(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> bool {
+    let index = IndexKey::SessionsOfOwner(owner.clone());
+    let has_sessions = cx.view.unrecorded().index_len(&index) > 0;
+    if is_recorded {
+        cx.view.depend_on(index);
+    }
+    has_sessions || may_be_administrator(cx, owner)
+}
+
+/// Returns true if the resolvers confirm that the owners are different users. Returns false if one is unavailable.
+fn are_different(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Result<bool, Stop> {
+    let other = match user_by_id(cx, other)? {
+        UserLookup::Entry(entry) => entry,
+        UserLookup::Absent => return Ok(true),
+        UserLookup::Unavailable => return Ok(false),
+    };
+    let UserLookup::Entry(entry) = user_by_id(cx, owner)? else { return Ok(false) };
+    Ok(logins(&entry).is_disjoint(&logins(&other)))
+}
+
+fn logins(entry: &UserEntry) -> BTreeSet<String> {
+    let aliases = entry.values("username").unwrap_or_default();
+    aliases.iter().chain([&entry.login]).map(|login| login.to_lowercase()).collect()
+}

@@ -1,0 +1,75 @@
+//! Pages of the token list.
+
+use std::ops::Range;
+
+use super::{Candidate, GroupCounts, ROWS_MAX, ShowTokens};
+use crate::context::Context;
+use crate::decision::Refusal;
+use crate::facts::SerialPage;
+
+/// Rows per page if `pagesize` was sent but is not a positive number.
+const PAGE_SIZE_FALLBACK: u64 = 20;
+
+pub(super) struct Page {
+    pub(super) number: u64,
+    pub(super) size: u64,
+    pub(super) pages: u64,
+    pub(super) tokens: u64,
+}
+
+impl Page {
+    pub(super) fn with_tokens(&self, candidates: &[Candidate<'_>], groups: GroupCounts) -> SerialPage {
+        SerialPage {
+            serials: candidates.iter().map(|candidate| candidate.serial.into()).collect(),
+            number: self.number,
+            size: self.size,
+            pages: self.pages,
+            tokens: self.tokens,
+            groups: groups.0,
+        }
+    }
+
+    /// Returns the page's index range within all matches.
+    pub(super) fn range(&self, found: usize) -> Range<usize> {
+        let first =
+            usize::try_from(self.number.saturating_sub(1).saturating_mul(self.size)).unwrap_or(usize::MAX);
+        let size = usize::try_from(self.size).unwrap_or(usize::MAX);
+        let end = first.saturating_add(size).min(found);
+        first.min(end)..end
+    }
+}
+
+fn parse_positive(text: &str) -> Option<u64> {
+    text.trim().parse().ok().filter(|number| *number > 0)
+}
+
+impl ShowTokens {
+    /// Returns the page size, or `None` if the request is not paginated.
+    fn size(&self, cx: &mut Context<'_>) -> Option<u64> {
+        self.page.as_ref()?;
+        Some(match self.page_size.as_deref().filter(|text| !text.is_empty()) {
+            Some(size) => parse_positive(size).unwrap_or(PAGE_SIZE_FALLBACK),
+            None => u64::from(cx.view.configuration().settings.page_size().max(1)),
+        })
+    }
+
+    /// Returns true if the page can have more than [`ROWS_MAX`] rows.
+    pub(super) fn may_be_large(&self, cx: &mut Context<'_>) -> bool {
+        self.size(cx).and_then(|size| usize::try_from(size).ok()).is_none_or(|size| size > ROWS_MAX)
+    }
+
+    /// Computes the pagination for `found` matches. Without `page`, they all form a single page.
+    pub(super) fn page(&self, cx: &mut Context<'_>, found: usize) -> Result<Page, Refusal> {
+        let tokens = u64::try_from(found).unwrap_or(u64::MAX);
+        let (Some(number), Some(size)) = (self.page.as_deref(), self.size(cx)) else {
+            return Ok(Page { number: 1, size: tokens, pages: 1, tokens });
+        };
+        let number = parse_positive(number).unwrap_or(1);
+        let pages = tokens.div_ceil(size);
+        if number > pages.max(1) && !self.allow_past_end {
+            let problem = format!("there is no page {number}, the list has {pages} pages");
+            return Err(Refusal::invalid("page", problem));
+        }
+        Ok(Page { number, size, pages, tokens })
+    }
+}

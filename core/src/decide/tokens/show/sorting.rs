@@ -1,0 +1,192 @@
+//! Sorts the token list.
+//!
+//! A list may have a million tokens while a page shows fifty. Each token therefore gets a numeric sort key that settles
+//! almost every comparison, and only the requested page is fully sorted.
+
+use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use super::{Candidate, LazyUsage, TokenGroup};
+use crate::configuration::Configuration;
+use crate::decide::usage::lockout::effective_fail_count;
+use crate::decision::Refusal;
+use crate::record::{RawStr, TokenHead};
+use crate::resolver_name::resolver_id;
+use crate::time::UnixMillis;
+use crate::user::ResolverSpec;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SortBy {
+    Description,
+    Id,
+    Type,
+    Serial,
+    ResolverId,
+    ResolverSpec,
+    UserId,
+    FailCount,
+    Count,
+    Active,
+    Created,
+    LastMatch,
+    LastSuccess,
+    /// Tokens that need attention first, then the most recently used.
+    State,
+}
+
+impl SortBy {
+    pub(super) fn parse(text: Option<&str>) -> Result<Self, Refusal> {
+        Ok(match text.unwrap_or("TokenDesc") {
+            "" | "TokenDesc" => Self::Description,
+            "TokenId" => Self::Id,
+            "TokenType" => Self::Type,
+            "TokenSerialnumber" => Self::Serial,
+            "IdResolver" => Self::ResolverId,
+            "IdResClass" => Self::ResolverSpec,
+            "Userid" => Self::UserId,
+            "FailCount" => Self::FailCount,
+            "Count" => Self::Count,
+            "Isactive" => Self::Active,
+            "CreationDate" => Self::Created,
+            "LastAuthMatch" => Self::LastMatch,
+            "LastAuthSuccess" => Self::LastSuccess,
+            "State" => Self::State,
+            other => {
+                return Err(Refusal::invalid("sortby", format!("tokens cannot be sorted by '{other}'")));
+            }
+        })
+    }
+
+    /// Returns a token's numeric sort key and a string for breaking ties. For strings, the key is their prefix.
+    ///
+    /// `sort_page` fills in keys that depend on other tokens or on resolvers.
+    pub(super) fn sort_key<'a>(
+        self,
+        token: &TokenHead<'a>,
+        usage: LazyUsage<'_>,
+        now: UnixMillis,
+    ) -> (u64, Option<RawStr<'a>>) {
+        let at = |instant: Option<UnixMillis>| instant.map_or(0, |at| at.0);
+        let text = match self {
+            Self::Description => token.description,
+            Self::Type => token.token_type.stored_name().into(),
+            Self::UserId => match token.owner {
+                Some(owner) => owner.user_id,
+                None => return (0, None),
+            },
+            Self::Active => return (token.active.into(), None),
+            Self::Created => return (token.created_at.0, None),
+            Self::FailCount => return (effective_fail_count(token.fail_count_max, usage, now).into(), None),
+            Self::Count => return (usage.next_counter, None),
+            Self::LastMatch => return (at(usage.last_match_at), None),
+            Self::LastSuccess => return (at(usage.last_success_at), None),
+            Self::State => {
+                let since = u64::MAX - at(usage.last_success_at);
+                return (TokenGroup::of(token, usage, now).sort_priority() << 62 | since >> 2, None);
+            }
+            Self::Id | Self::Serial | Self::ResolverId | Self::ResolverSpec => return (0, None),
+        };
+        (prefix_key(text), Some(text))
+    }
+}
+
+/// Moves the page's tokens into `range`, sorted. The candidates must be ordered by serial.
+pub(super) fn sort_page(
+    configuration: &Configuration,
+    found: &mut [Candidate<'_>],
+    (by, descending): (SortBy, bool),
+    range: Range<usize>,
+) {
+    if by == SortBy::Serial {
+        (0..).zip(found.iter_mut()).for_each(|(position, candidate)| candidate.rank = position);
+    } else if matches!(by, SortBy::ResolverId | SortBy::ResolverSpec) {
+        let ranks = resolver_ranks(configuration, found, by);
+        for candidate in found.iter_mut() {
+            let owner = candidate.owner.as_ref();
+            candidate.rank = owner.and_then(|owner| ranks.get(&owner.resolver)).copied().unwrap_or(0);
+        }
+    }
+    let compare = |a: &Candidate<'_>, b: &Candidate<'_>| {
+        let order = a.rank.cmp(&b.rank).then_with(|| a.text.cmp(&b.text)).then(a.created.cmp(&b.created));
+        if descending { order.reverse() } else { order }
+    };
+    sort_range(found, range, &compare);
+}
+
+/// Partially sorts a slice, so that `range` holds the same elements as after a full sort.
+fn sort_range<T>(all: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T) -> Ordering) {
+    let Range { start, end } = range;
+    if start >= end || end > all.len() {
+        return;
+    }
+    if end < all.len() {
+        all.select_nth_unstable_by(end, compare);
+    }
+    let Some(head) = all.get_mut(..end) else { return };
+    if start > 0 {
+        head.select_nth_unstable_by(start, compare);
+    }
+    if let Some(page) = head.get_mut(start..) {
+        page.sort_unstable_by(compare);
+    }
+}
+
+/// Packs the first eight bytes of a string into an order-preserving integer.
+fn prefix_key(text: RawStr<'_>) -> u64 {
+    let mut bytes = [0; 8];
+    for (to, from) in bytes.iter_mut().zip(text.as_bytes()) {
+        *to = *from;
+    }
+    u64::from_be_bytes(bytes)
+}
+
+/// Ranks the resolvers by spec or ID. Rank 0 is for unassigned tokens and for deleted resolvers, which have no ID.
+fn resolver_ranks<'a>(
+    configuration: &Configuration,
+    found: &[Candidate<'a>],
+    by: SortBy,
+) -> BTreeMap<RawStr<'a>, u64> {
+    let specs: BTreeSet<RawStr<'_>> =
+        found.iter().filter_map(|candidate| candidate.owner).map(|owner| owner.resolver).collect();
+    let name = |spec: RawStr<'_>| {
+        let spec = spec.as_str();
+        if by == SortBy::ResolverId {
+            configuration.sources.get(&ResolverSpec::from(spec)).map(resolver_id).unwrap_or_default()
+        } else {
+            spec.to_owned()
+        }
+    };
+    let names: BTreeSet<String> = specs.iter().map(|spec| name(*spec)).collect();
+    let numbered: BTreeMap<String, u64> =
+        names.into_iter().filter(|name| !name.is_empty()).zip(1..).collect();
+    let position = |spec| numbered.get(&name(spec)).copied().unwrap_or(0);
+    specs.into_iter().map(|spec| (spec, position(spec))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sort_range_matches_a_full_sort() {
+        // A permutation of 0..101: 101 is prime.
+        let shuffled: Vec<u32> = (0..101).map(|number| number * 37 % 101).collect();
+        for (start, end) in [(0, 10), (10, 20), (95, 101), (0, 101), (100, 101), (40, 41)] {
+            let mut all = shuffled.clone();
+            sort_range(&mut all, start..end, &Ord::cmp);
+            let expected: Vec<u32> = (0..101).skip(start).take(end - start).collect();
+            assert_eq!(all[start..end], expected, "{start}..{end}");
+        }
+        sort_range(&mut Vec::<u32>::new(), 0..0, &Ord::cmp);
+    }
+
+    #[test]
+    fn prefix_keys_preserve_order() {
+        let texts = ["", "A", "AB", "Abcdefgh", "Abcdefghi", "B", "a", "\u{e4}"];
+        for pair in texts.windows(2) {
+            assert!(prefix_key(pair[0].into()) <= prefix_key(pair[1].into()), "{pair:?}");
+        }
+        assert!(prefix_key("A".into()) < prefix_key("AB".into()));
+    }
+}

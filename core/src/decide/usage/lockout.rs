@@ -1,0 +1,211 @@
+//! Token lockout after too many failures.
+//!
+//! A token is locked while its fail counter is at the limit. By default, the lock lasts until the counter is reset. If
+//! a policy makes locks temporary, the failure that locks the token also stores an expiry time. After that time the
+//! counter is treated as a few attempts below the limit, without any write. All code that reads a fail counter must
+//! therefore use [`effective_fail_count`].
+//!
+//! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
+
+use crate::policy::value::LockDuration;
+use std::sync::Arc;
+
+use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::pin::policy_realms;
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
+use crate::decision::Stop;
+use crate::policy::NO_REALM;
+use crate::policy::catalogue::authentication::LOCK_ENDS;
+use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
+use crate::time::UnixMillis;
+use crate::user::{RealmName, Serial};
+
+/// Info key for the lock's expiry, in milliseconds of cluster time.
+const EXPIRY_KEY: &str = "lock.until";
+/// Info key for the number of temporary locks since the last success or reset.
+const LOCK_COUNT_KEY: &str = "lock.count";
+
+/// Attempts allowed after a lock expires. Users who mistype an OTP, or enter one that has just expired, need a second
+/// attempt and sometimes a third.
+pub const TRIES_AFTER_LOCK: u32 = 3;
+
+/// Maximum lock duration, unless a policy sets a longer initial one. A user attacked overnight can log in the next day.
+pub const LOCK_SECONDS_MAX: u64 = 86_400;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lock {
+    Unlocked,
+    Until(UnixMillis),
+    /// Locked until the fail counter is reset, or until a later login applies a policy that sets an expiry.
+    UntilReset,
+}
+
+impl Lock {
+    /// Returns the lock state of a token whose failure limit is `limit`.
+    #[must_use]
+    pub fn of(limit: u32, usage: &UsageV1, now: UnixMillis) -> Self {
+        if effective_fail_count(limit, usage, now) < limit {
+            return Self::Unlocked;
+        }
+        match end(limit, usage) {
+            Some(end) => Self::Until(end),
+            None => Self::UntilReset,
+        }
+    }
+
+    #[must_use]
+    pub const fn end(self) -> Option<UnixMillis> {
+        match self {
+            Self::Until(end) => Some(end),
+            Self::Unlocked | Self::UntilReset => None,
+        }
+    }
+}
+
+/// Returns the effective fail counter. Once a lock has expired, it is a few attempts below the limit.
+#[must_use]
+pub fn effective_fail_count(limit: u32, usage: &UsageV1, now: UnixMillis) -> u32 {
+    let has_ended = usage.fail_count >= limit && end(limit, usage).is_some_and(|end| end <= now);
+    if has_ended { limit.saturating_sub(TRIES_AFTER_LOCK) } else { usage.fail_count }
+}
+
+/// Returns the stored expiry. A limit of zero locks the token permanently, regardless of any earlier expiry.
+fn end(limit: u32, usage: &UsageV1) -> Option<UnixMillis> {
+    if limit == 0 { None } else { number(&usage.info, EXPIRY_KEY).map(UnixMillis) }
+}
+
+fn number(info: &TokenInfo, key: &str) -> Option<u64> {
+    match info.get(key) {
+        Some(InfoValue::Integer(number)) => u64::try_from(*number).ok(),
+        Some(InfoValue::Text(_) | InfoValue::Json(_)) | None => None,
+    }
+}
+
+fn put_number(info: &mut TokenInfo, key: &str, number: u64) {
+    info.insert(key.into(), InfoValue::Integer(i64::try_from(number).unwrap_or(i64::MAX)));
+}
+
+/// Returns true if a usage info key holds lock state, which token lists display separately.
+#[must_use]
+pub fn is_state_key(key: &str) -> bool {
+    matches!(key, EXPIRY_KEY | LOCK_COUNT_KEY)
+}
+
+/// Returns the usage record with its effective fail counter. Every update must start from this.
+#[must_use]
+pub(crate) fn effective_usage(token: &TokenV1, mut usage: Arc<UsageV1>, now: UnixMillis) -> Arc<UsageV1> {
+    let failures = effective_fail_count(token.fail_count_max, &usage, now);
+    if failures != usage.fail_count {
+        let unlocked = Arc::make_mut(&mut usage);
+        unlocked.fail_count = failures;
+        unlocked.info.remove(EXPIRY_KEY);
+    }
+    usage
+}
+
+/// Returns true if [`clear`] would change anything.
+#[must_use]
+pub(crate) fn has_failures(usage: &UsageV1) -> bool {
+    usage.fail_count != 0 || usage.info.keys().any(|key| is_state_key(key))
+}
+
+/// Clears all failures and locks. Called after a success, a manual reset or a new seed.
+pub(crate) fn clear(usage: &mut UsageV1) {
+    usage.fail_count = 0;
+    usage.info.remove(EXPIRY_KEY);
+    usage.info.remove(LOCK_COUNT_KEY);
+}
+
+/// Records a failed attempt. `user` is the token's owner, if known. Policies are consulted only if this failure locks
+/// the token or its lock has no expiry.
+pub(crate) fn record_failure(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    (serial, token): (&Serial, &TokenV1),
+    usage: &mut Arc<UsageV1>,
+) -> Result<(), Stop> {
+    let limit = token.fail_count_max;
+    *usage = effective_usage(token, usage.clone(), cx.facts.now);
+    let failed = Arc::make_mut(usage);
+    if failed.fail_count < limit {
+        // Remove the stale expiry of a lock that was lifted by raising the limit.
+        failed.info.remove(EXPIRY_KEY);
+    }
+    failed.fail_count = failed.fail_count.saturating_add(1);
+    if failed.fail_count < limit || limit == 0 {
+        return Ok(());
+    }
+    if end(limit, failed).is_some() {
+        return Ok(());
+    }
+    let Some(seconds) = first_lock_seconds(cx, user, (serial, token))? else { return Ok(()) };
+    let before = number(&failed.info, LOCK_COUNT_KEY).unwrap_or(0);
+    let until = cx.facts.now.plus_seconds(lock_seconds(seconds, before));
+    put_number(&mut failed.info, EXPIRY_KEY, until.0);
+    put_number(&mut failed.info, LOCK_COUNT_KEY, before.saturating_add(1));
+    cx.note(&format!("token {serial} is locked until {}", format_time(until)));
+    Ok(())
+}
+
+/// Returns the lock duration in seconds, doubled for each of the `before` consecutive earlier locks.
+fn lock_seconds(first: u64, before: u64) -> u64 {
+    let factor = 2_u64.saturating_pow(u32::try_from(before).unwrap_or(u32::MAX));
+    first.saturating_mul(factor).min(LOCK_SECONDS_MAX.max(first))
+}
+
+/// Returns the duration of a token's first lock, from policies or else from the settings.
+fn first_lock_seconds(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    token: (&Serial, &TokenV1),
+) -> Result<Option<u64>, Stop> {
+    let configuration = cx.view.configuration();
+    let configured = configuration.settings.lock_duration();
+    if !configuration.policies.may_set(LOCK_ENDS.scope, LOCK_ENDS.name) {
+        return Ok(configured);
+    }
+    match policy_duration(cx, user, token) {
+        Ok(found) => Ok(found.map_or(configured, |LockDuration(seconds)| seconds)),
+        // Failing the request would discard the recorded failure and allow unlimited guesses.
+        Err(Stop::Refuse(refusal)) => {
+            cx.note(&refusal.to_string());
+            Ok(None)
+        }
+        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
+    }
+}
+
+/// Returns the policy value for the owner, or for the realms of an unassigned token.
+///
+/// If the resolver is unavailable, no expiry is set, since the owner's locks might be permanent. The next login
+/// retries.
+fn policy_duration(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    (serial, token): (&Serial, &TokenV1),
+) -> Result<Option<LockDuration>, Stop> {
+    if let Some(user) = user {
+        return value(cx, &LOCK_ENDS, PolicyTarget::user(user));
+    }
+    if token.owner.is_some() {
+        return match resolve_owner(cx, token)? {
+            Some(owner) => value(cx, &LOCK_ENDS, PolicyTarget::user(&owner)),
+            None => Ok(Some(LockDuration(None))),
+        };
+    }
+    let mut realms = policy_realms(cx, std::slice::from_ref(serial));
+    if realms.is_empty() {
+        realms.push(RealmName::from(NO_REALM));
+    }
+    for realm in &realms {
+        if let Some(found) = value(cx, &LOCK_ENDS, PolicyTarget::realm(realm))? {
+            return Ok(Some(found));
+        }
+    }
+    Ok(None)
+}
+
+fn format_time(at: UnixMillis) -> String {
+    at.format("%F %T UTC")
+}

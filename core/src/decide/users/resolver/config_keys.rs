@@ -1,0 +1,165 @@
+//! Individual resolver parameters, which older clients write one at a time through the configuration calls.
+//!
+//! The key `ldapresolver.LDAPURI.corp` refers to parameter `LDAPURI` of resolver `corp`. Until all parameters are
+//! written, the resolver is stored and listed but finds no users.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::is_valid_name;
+use super::parameters::{
+    changes_tls, changes_user_ids, destination_parameters, field_type, parse_plain, plain_text,
+    secret_identity,
+};
+use crate::context::Context;
+use crate::decision::{Refusal, Stop};
+use crate::fields::FieldType;
+use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
+use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
+use crate::secret::{Purpose, constant_time_eq};
+use crate::settings::stored_key;
+use crate::user::ResolverName;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ResolverField {
+    kind: ResolverKind,
+    parameter: Box<str>,
+    name: ResolverName,
+}
+
+impl ResolverField {
+    /// Parses a configuration key, returning `None` if it is not a resolver parameter.
+    pub(crate) fn of(key: &str) -> Option<Self> {
+        let mut parts = stored_key(key).split('.');
+        let (kind, parameter, name) = (parts.next()?, parts.next()?, parts.next()?);
+        let kind = KINDS.iter().find(|known| known.1 == kind)?.0;
+        parts.next().is_none().then(|| Self { kind, parameter: parameter.into(), name: name.into() })
+    }
+
+    /// Returns true if the value is encrypted and never displayed.
+    pub(crate) fn is_secret(&self) -> bool {
+        field_type(self.kind, &self.parameter) == Some(FieldType::Secret)
+    }
+
+    /// Writes the field, creating the resolver if necessary.
+    pub(crate) fn set(&self, cx: &mut Context<'_>, value: &str) -> Result<(), Stop> {
+        let Some(value_type) = field_type(self.kind, &self.parameter) else {
+            return Err(self.refusal("the resolver has no such parameter"));
+        };
+        let before = self.definition(cx)?;
+        let mut after = match &before {
+            Some(definition) => ResolverV1::clone(definition),
+            None if is_valid_name(self.name.as_str()) => {
+                ResolverV1 { kind: self.kind, parameters: BTreeMap::new(), readonly: false }
+            }
+            None => {
+                return Err(self.refusal("a resolver name must be at least 4 letters, digits, '_' or '-'"));
+            }
+        };
+        let parameter = if value_type == FieldType::Secret {
+            let Some(parameter) = self.seal_if_changed(cx, &after, value)? else { return Ok(()) };
+            parameter
+        } else {
+            parse_plain(&self.parameter, value_type, value.trim())?
+        };
+        let previous = after.parameters.insert(self.parameter.clone(), parameter.clone());
+        if previous.as_ref() == Some(&parameter) {
+            return Ok(());
+        }
+        // `linotpadm` creates a resolver one field at a time, in any order.
+        if let Some(before) = &before
+            && (previous.is_some() || self.is_in_use(cx, before))
+        {
+            self.clear_secrets(before, &mut after);
+        }
+        if let Some(before) = before.filter(|before| {
+            before.parameters.contains_key(&self.parameter) && changes_user_ids(self.kind, before, &after)
+        }) {
+            self.check_not_in_use(cx, &before, "this would change the user IDs; use system/setResolver")?;
+        }
+        cx.view.put(Key::Resolver(self.name.clone()), Record::Resolver(Arc::new(after)));
+        Ok(())
+    }
+
+    /// Removes the field if it exists. Removing the last field deletes the resolver.
+    pub(crate) fn delete(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let Some(before) = self.definition(cx)? else { return Ok(()) };
+        let mut after = ResolverV1::clone(&before);
+        if after.parameters.remove(&self.parameter).is_none() {
+            return Ok(());
+        }
+        self.check_not_in_use(cx, &before, "belongs to a resolver that is still used by a realm")?;
+        self.clear_secrets(&before, &mut after);
+        let key = Key::Resolver(self.name.clone());
+        if after.parameters.is_empty() {
+            cx.view.delete(key);
+        } else {
+            cx.view.put(key, Record::Resolver(Arc::new(after)));
+        }
+        Ok(())
+    }
+
+    /// Returns the definition so far, including what this request has already written.
+    fn definition(&self, cx: &mut Context<'_>) -> Result<Option<Arc<ResolverV1>>, Stop> {
+        if self.name.as_str() == LOCAL_ADMIN_RESOLVER {
+            return Err(self.refusal("the resolver of the local administrators cannot be changed"));
+        }
+        match cx.view.get(&Key::Resolver(self.name.clone())) {
+            Some(Record::Resolver(stored)) if stored.readonly => {
+                Err(self.refusal("a managed resolver can only be renamed"))
+            }
+            Some(Record::Resolver(stored)) if stored.kind != self.kind => {
+                Err(self.refusal("a resolver of another type has this name"))
+            }
+            Some(Record::Resolver(stored)) => Ok(Some(stored)),
+            Some(_) | None => Ok(None),
+        }
+    }
+
+    /// Encrypts a new secret. Returns `None` if a secret is stored and `value` is empty or equal to it.
+    fn seal_if_changed(
+        &self,
+        cx: &mut Context<'_>,
+        definition: &ResolverV1,
+        value: &str,
+    ) -> Result<Option<Parameter>, Stop> {
+        let identity = secret_identity(&self.name, &self.parameter);
+        if let Some(Parameter::Secret(sealed)) = definition.parameters.get(&self.parameter) {
+            let stored = cx.facts.keyring.open(Purpose::Resolver, &identity, sealed)?;
+            if value.is_empty() || constant_time_eq(&stored, value.as_bytes()) {
+                return Ok(None);
+            }
+        }
+        let sealed = cx.seal(Purpose::Resolver, &identity, value.as_bytes())?;
+        Ok(Some(Parameter::Secret(sealed)))
+    }
+
+    /// Clears the secrets if the change affects where or how they are sent, so that only a caller who knows them can
+    /// redirect them.
+    fn clear_secrets(&self, before: &ResolverV1, after: &mut ResolverV1) {
+        let is_redirected = before.parameters.contains_key(&self.parameter)
+            && destination_parameters(self.kind).contains(&&*self.parameter);
+        if is_redirected || changes_tls(before, |name| plain_text(after, name)) {
+            after.parameters.retain(|_, parameter| matches!(parameter, Parameter::Plain(_)));
+        }
+    }
+
+    fn check_not_in_use(
+        &self,
+        cx: &mut Context<'_>,
+        definition: &ResolverV1,
+        problem: &str,
+    ) -> Result<(), Stop> {
+        if self.is_in_use(cx, definition) { Err(self.refusal(problem)) } else { Ok(()) }
+    }
+
+    fn is_in_use(&self, cx: &mut Context<'_>, definition: &ResolverV1) -> bool {
+        let spec = spec(definition.kind, self.name.as_str());
+        cx.view.configuration().realms.values().any(|realm| realm.resolvers.contains(&spec))
+    }
+
+    fn refusal(&self, problem: &str) -> Stop {
+        let name = format!("{}.{}", self.parameter, self.name);
+        Refusal::invalid(name, problem).into()
+    }
+}

@@ -1,0 +1,179 @@
+//! Tests a resolver definition before it is saved.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::SetResolver;
+use super::parameters::plain_text;
+use crate::context::{Context, Request};
+use crate::decision::Stop;
+use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::ResolverV1;
+use crate::resolver_failure::ResolverFailure;
+use crate::resolver_name::spec;
+use crate::user::{ResolverName, UserEntry};
+
+/// The name used for drafts. It is too short to be valid, so a test never affects a stored resolver's connections.
+const NAME: &str = "new";
+const SAMPLE_SIZE: usize = 5;
+const SERVER_PARAMETERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
+
+/// Lists users with an unsaved definition, given as for `system/setResolver` except that the name is optional.
+///
+/// As when saving, a stored secret is reused only if its destination is unchanged.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TestResolverDraft(pub SetResolver);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UserSample {
+    pub first: Vec<Arc<UserEntry>>,
+    pub users: u64,
+    /// A warning about the users, or empty if there is none.
+    pub problem: String,
+}
+
+impl Request for TestResolverDraft {
+    type Reply = Result<UserSample, ResolverFailure>;
+    /// Requires write access, because a draft can make the nodes connect to any host.
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const SLOW: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        cx.audit.info = "not stored".into();
+        let kind = self.0.parse_kind()?;
+        let name = ResolverName::from(NAME);
+        let previous = self.0.previous(cx, &name, kind)?;
+        let definition = self.0.definition(cx, &name, kind, None, previous.as_ref())?;
+        let resolver = ResolverRef::new(spec(kind, NAME), definition);
+        let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
+        let result = match result {
+            Ok(result) => result,
+            Err(problem) => {
+                probe_shared_servers(cx, &resolver)?;
+                cx.note(&problem.message);
+                return Ok(Err(problem));
+            }
+        };
+        let sample = sample(cx, resolver, result)?;
+        cx.note(&format!("{} users", sample.users));
+        cx.audit.success = true;
+        Ok(Ok(sample))
+    }
+}
+
+fn sample(cx: &mut Context<'_>, resolver: ResolverRef, result: ResolverTest) -> Result<UserSample, Stop> {
+    let (user_count, problem) = match result {
+        ResolverTest::Rows(rows) => (rows, String::new()),
+        ResolverTest::RowsWithWarning { rows, problem } => (rows, problem),
+        ResolverTest::Users { uids, problem, .. } => (to_u64(uids.len()), problem),
+    };
+    cx.acquire_permit(LongList::Users, None)?;
+    Ok(match cx.ask(Question::SearchUsers { resolver, terms: Vec::new() })?.users()? {
+        Ok(users) => {
+            let first = users.iter().take(SAMPLE_SIZE).cloned().collect();
+            UserSample { first, users: to_u64(users.len()), problem }
+        }
+        Err(error) => UserSample { first: Vec::new(), users: user_count, problem: error.to_owned() },
+    })
+}
+
+/// Probes the stored resolvers that share a server with a failed draft.
+///
+/// Nodes back off from a server after a failure, but the draft may be at fault rather than the server. A successful
+/// probe ends the backoff, so that the test does not disrupt logins.
+fn probe_shared_servers(cx: &mut Context<'_>, draft: &ResolverRef) -> Result<(), Stop> {
+    let configuration = cx.view.configuration();
+    let draft_servers = servers(&draft.definition);
+    let others = configuration.sources.values().filter(|other| {
+        other.definition.kind == draft.definition.kind
+            && !draft_servers.is_disjoint(&servers(&other.definition))
+    });
+    let questions = others.map(|other| Question::TestResolver { resolver: other.clone() }).collect();
+    cx.ask_all(questions)
+}
+
+fn servers(definition: &ResolverV1) -> BTreeSet<&str> {
+    let all = SERVER_PARAMETERS.iter().flat_map(|name| plain_text(definition, name).split(','));
+    all.map(str::trim).filter(|server| !server.is_empty()).collect()
+}
+
+fn to_u64(count: usize) -> u64 {
+    u64::try_from(count).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+    use crate::decide::users::resolver::GetResolvers;
+    use crate::decide::users::resolver::tests::ldap;
+    use crate::decision::Refusal;
+    use crate::test_state::TestState;
+
+    fn file(name: &str) -> SetResolver {
+        SetResolver {
+            kind: Some("passwdresolver".to_owned()),
+            parameters: BTreeMap::from([("fileName".to_owned(), name.to_owned())]),
+            ..SetResolver::default()
+        }
+    }
+
+    fn directory(name: &str, previous: &str, uri: &str, password: &str) -> SetResolver {
+        ldap(name, previous, &[("LDAPURI", Some(uri)), ("BINDPW", Some(password))])
+    }
+
+    #[test]
+    fn previews_users_without_storing_the_resolver() {
+        let mut state = TestState::with_users();
+        for number in 0..7 {
+            state.add_user(NAME, &format!("user{number}"), &format!("n{number}"));
+        }
+        let before = state.run(&GetResolvers).unwrap();
+        let sample = state.run(&TestResolverDraft(file("/f"))).unwrap().unwrap();
+        let logins: Vec<&str> = sample.first.iter().map(|user| user.login.as_str()).collect();
+        assert_eq!(logins, ["user0", "user1", "user2", "user3", "user4"]);
+        assert_eq!((sample.users, sample.problem.as_str()), (7, ""));
+        assert_eq!(state.run(&GetResolvers).unwrap(), before);
+    }
+
+    #[test]
+    fn unavailable_resolver_is_reported_as_a_test_failure() {
+        let mut state = TestState::with_users();
+        state.unavailable.insert(TestState::spec(NAME));
+        let problem = state.run(&TestResolverDraft(file("/f"))).unwrap().unwrap_err();
+        assert!(problem.message.contains("does not answer"), "{problem}");
+        assert!(!state.last_audit().success);
+        assert_eq!(state.run(&TestResolverDraft(file(""))), Err(Refusal::MissingParameter("fileName")));
+    }
+
+    #[test]
+    fn a_stored_password_is_not_sent_to_another_server() {
+        let mut state = TestState::with_users();
+        state.run(&directory("corp", "", "ldap://a", "geheim")).unwrap();
+        assert!(state.run(&TestResolverDraft(directory("corp", "corp", "ldap://a", ""))).unwrap().is_ok());
+        let elsewhere = TestResolverDraft(directory("corp", "corp", "ldap://evil", ""));
+        assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
+    }
+
+    /// Otherwise a wrong certificate in a draft would make the node back off from the production server.
+    #[test]
+    fn failed_draft_probes_resolvers_on_the_same_server() {
+        let mut state = TestState::with_users();
+        state.run(&directory("corp", "", "ldap://a, ldap://b", "geheim")).unwrap();
+        state.run(&directory("other", "", "ldap://c", "geheim")).unwrap();
+        state.unavailable.insert(spec(crate::record::ResolverKind::Ldap, NAME));
+        let mut probed = |uri: &str| {
+            state.questions.clear();
+            assert!(state.run(&TestResolverDraft(directory("", "", uri, "x"))).unwrap().is_err());
+            let name = |question: &Question| {
+                let Question::TestResolver { resolver } = question else { return None };
+                Some(resolver.spec.resolver().to_string())
+            };
+            state.questions.iter().filter_map(name).collect::<Vec<_>>()
+        };
+        assert_eq!(probed("ldap://b"), [NAME, "corp"]);
+        assert_eq!(probed("ldap://d"), [NAME]);
+    }
+}

@@ -1,0 +1,113 @@
+//! `tools/import_users`: replaces the users of a managed resolver with those in a file.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::is_valid_name;
+use super::parameters::secret_identity;
+use crate::context::{Context, Request};
+use crate::decide::rights::{require, require_system};
+use crate::decide::stored::settings::mark_modified;
+use crate::decision::{Refusal, Stop};
+use crate::import::normalize::is_formatted_number;
+use crate::managed_users::{ManagedUser, USERS, UserDiff, serialize_users};
+use crate::policy::catalogue::access;
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
+use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::secret::{Keyring, Purpose, SealError};
+use crate::user::ResolverName;
+
+/// Replaces the users of a managed resolver, which is created if it does not exist.
+#[derive(Clone, Debug)]
+pub struct ImportUsers {
+    pub resolver: ResolverName,
+    /// The complete user list, with hashed passwords.
+    pub users: Arc<[ManagedUser]>,
+    /// Reports what would happen without changing anything.
+    pub dry_run: bool,
+}
+
+impl Request for ImportUsers {
+    type Reply = UserDiff;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<UserDiff, Stop> {
+        require(cx, &access::IMPORT_USERS)?;
+        require_system(cx, SystemRight::Write)?;
+        cx.audit.info = self.resolver.as_str().into();
+        let configuration = cx.view.configuration();
+        let stored = match configuration.resolvers.get(&self.resolver) {
+            Some(_) if self.resolver.as_str() == LOCAL_ADMIN_RESOLVER => {
+                return Err(Refusal::Other("local administrators cannot be imported".to_owned()).into());
+            }
+            Some(existing) if existing.kind != ResolverKind::Sql || !existing.readonly => {
+                let text = format!("resolver {} already exists and is not a managed resolver", self.resolver);
+                return Err(Refusal::Other(text).into());
+            }
+            Some(existing) => stored_users(existing, &self.resolver, cx.facts.keyring)?,
+            None if !is_valid_name(self.resolver.as_str()) => {
+                let problem = "must be at least 4 letters, digits, '_' or '-'";
+                return Err(Refusal::invalid("resolver", problem).into());
+            }
+            None => Vec::new(),
+        };
+        let differences = UserDiff::between(&stored, &self.users);
+        if let Some(problem) = find_mangled_id(&stored, &differences) {
+            return Err(Refusal::Other(problem).into());
+        }
+        let UserDiff { created, modified, deleted, .. } = &differences;
+        let counts = (created.len(), modified.len(), deleted.len());
+        let verb_prefix = if self.dry_run { "would be " } else { "" };
+        cx.note(&format!(
+            "{} users {verb_prefix}created, {} modified, {} deleted",
+            counts.0, counts.1, counts.2
+        ));
+        if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty()) {
+            self.store(cx)?;
+        }
+        cx.audit.success = true;
+        Ok(differences)
+    }
+}
+
+impl ImportUsers {
+    fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let text = serialize_users(&self.users).map_err(|problem| Refusal::Other(problem.to_string()))?;
+        let sealed = cx.seal(Purpose::Resolver, &secret_identity(&self.resolver, USERS), &text)?;
+        let parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
+        let definition = ResolverV1 { kind: ResolverKind::Sql, parameters, readonly: true };
+        cx.view.put(Key::Resolver(self.resolver.clone()), Record::Resolver(Arc::new(definition)));
+        mark_modified(cx);
+        Ok(())
+    }
+}
+
+/// Returns an error if a spreadsheet appears to have mangled a user ID, which would create a new user and orphan the
+/// tokens. IDs that are already stored are accepted as they are.
+fn find_mangled_id(stored: &[ManagedUser], differences: &UserDiff) -> Option<String> {
+    const FIX_HINT: &str = "format the column as text";
+    let before: BTreeMap<&str, &str> =
+        stored.iter().map(|user| (user.username.as_str(), user.userid.as_str())).collect();
+    differences.created.iter().find_map(|(id, login)| {
+        if is_formatted_number(id) {
+            return Some(format!("the userid of {login}, {id}, was formatted by a spreadsheet: {FIX_HINT}"));
+        }
+        let before = before.get(login.as_str())?;
+        let lost_leading_zeros = before.starts_with('0') && before.trim_start_matches('0') == id;
+        let has_separators = id.contains('.') && id.replace('.', "") == *before;
+        (lost_leading_zeros || has_separators).then(|| {
+            format!("the userid of {login} was {before}, but a spreadsheet changed it to {id}: {FIX_HINT}")
+        })
+    })
+}
+
+/// Decrypts the users of a managed resolver.
+pub fn stored_users(
+    definition: &ResolverV1,
+    name: &ResolverName,
+    keyring: &Keyring,
+) -> Result<Vec<ManagedUser>, SealError> {
+    let Some(Parameter::Secret(sealed)) = definition.parameters.get(USERS) else { return Ok(Vec::new()) };
+    let text = keyring.open(Purpose::Resolver, &secret_identity(name, USERS), sealed)?;
+    Ok(serde_json::from_slice(&text).unwrap_or_default())
+}

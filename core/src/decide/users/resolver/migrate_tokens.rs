@@ -1,0 +1,164 @@
+//! Updates token owners when a resolver is renamed, changes its user IDs or is replaced.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+
+use super::ResolverView;
+use crate::context::{Context, Request};
+use crate::decide::directory::{resolver_ref, search_resolver};
+use crate::decide::rights::{require, require_system};
+use crate::decide::stored::tokens::change_token;
+use crate::decision::{Refusal, Stop};
+use crate::facts::{LongList, ResolverRef};
+use crate::policy::catalogue::access;
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::IndexKey;
+use crate::resolver_name::{is_local_admins, name_of};
+use crate::user::{ResolverName, ResolverSpec, Serial, UserId};
+
+/// Maximum number of tokens rewritten in one transaction. Each takes about 330 bytes, and a transaction is limited to 4
+/// MB.
+const TOKENS_MAX: usize = 10_000;
+
+/// Maps old user IDs to new ones.
+pub(super) type UserIdMap = BTreeMap<UserId, UserId>;
+
+/// The number of tokens moved, and the total in the source resolver.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct MoveCounts {
+    pub(super) tokens: usize,
+    pub(super) total: usize,
+}
+
+/// Moves tokens to the same users in another resolver. If `ids` is given, user IDs are mapped and unmapped users are
+/// skipped. Otherwise the IDs stay the same.
+pub(super) fn move_tokens(
+    cx: &mut Context<'_>,
+    from: &ResolverSpec,
+    to: &ResolverSpec,
+    ids: Option<&UserIdMap>,
+) -> Result<MoveCounts, Stop> {
+    // A concurrent assignment adds a token to one of the resolver's realms, which makes this decision conflict and
+    // retry.
+    let configuration = cx.view.configuration();
+    for (name, _) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(from)) {
+        cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
+    }
+    let (mut moving, mut total) = (Vec::<(Serial, UserId)>::new(), 0);
+    cx.view.unrecorded().tokens("", &mut |serial, _, token, _| {
+        if let Some(owner) = token.owner.filter(|owner| owner.resolver == *from.as_str()) {
+            total += 1;
+            let id = UserId::from(owner.user_id.as_str());
+            moving.extend(ids.map_or(Some(&id), |ids| ids.get(&id)).map(|id| (serial.into(), id.clone())));
+        }
+        if moving.len() > TOKENS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    });
+    if moving.len() > TOKENS_MAX {
+        let text = format!("cannot reassign more than {TOKENS_MAX} tokens at once");
+        return Err(Refusal::Other(text).into());
+    }
+    let moved = MoveCounts { tokens: moving.len(), total };
+    for (serial, id) in moving {
+        change_token(cx, &serial, |token| {
+            if let Some(owner) = token.owner.as_mut().filter(|owner| owner.resolver == *from) {
+                owner.resolver = to.clone();
+                owner.user_id = id.clone();
+            }
+        });
+    }
+    Ok(moved)
+}
+
+/// Maps user IDs between two resolvers by login. Lists each resolver's users once, regardless of the number of tokens.
+pub(super) fn map_user_ids(
+    cx: &mut Context<'_>,
+    from: &ResolverRef,
+    to: &ResolverRef,
+) -> Result<UserIdMap, Stop> {
+    // Run one at a time, because the request holds two full user lists and then thousands of tokens in memory.
+    cx.acquire_permit(LongList::Tokens, None)?;
+    let mut all = Vec::new();
+    for resolver in [from, to] {
+        let Some(users) = search_resolver(cx, resolver, &[])? else {
+            let text =
+                format!("failed to compare users: resolver {} is unavailable", name_of(&resolver.spec));
+            return Err(Refusal::Other(text).into());
+        };
+        all.push(users);
+    }
+    let [old, new] = all.as_slice() else { return Ok(UserIdMap::new()) };
+    let mut by_login = BTreeMap::new();
+    let mut ambiguous = BTreeSet::new();
+    for user in new {
+        if by_login.insert(user.login.as_str(), &user.user_id).is_some_and(|other| *other != user.user_id) {
+            ambiguous.insert(user.login.as_str());
+        }
+    }
+    // Skip ambiguous logins, since the right owner cannot be determined.
+    by_login.retain(|login, _| !ambiguous.contains(login));
+    let new_id = |login: &str| by_login.get(login).map(|id| (*id).clone());
+    Ok(old.iter().filter_map(|user| Some((user.user_id.clone(), new_id(&user.login)?))).collect())
+}
+
+/// `tools/migrate_resolver`: reassigns tokens to the users with the same logins in another resolver.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MigrateResolver {
+    pub from: Option<String>,
+    pub to: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MigrationSummary {
+    pub from: ResolverView,
+    pub to: ResolverView,
+    /// Number of tokens reassigned.
+    pub tokens: usize,
+    /// Number of tokens that the source resolver had.
+    pub total: usize,
+}
+
+impl Request for MigrateResolver {
+    type Reply = MigrationSummary;
+    const NEEDS_READ_BARRIER: bool = true;
+    const SLOW: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<MigrationSummary, Stop> {
+        require(cx, &access::MIGRATE_RESOLVER)?;
+        require_system(cx, SystemRight::Write)?;
+        let (from, from_view) = find_resolver(cx, self.from.as_deref(), "from")?;
+        let (to, to_view) = find_resolver(cx, self.to.as_deref(), "to")?;
+        if from.spec == to.spec {
+            return Err(Refusal::Other("the two resolvers are the same".to_owned()).into());
+        }
+        let ids = map_user_ids(cx, &from, &to)?;
+        let MoveCounts { tokens, total: scanned } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
+        cx.note(&format!(
+            "{tokens} tokens of {scanned} migrated from {} to {}",
+            from_view.name, to_view.name
+        ));
+        cx.audit.success = true;
+        Ok(MigrationSummary { from: from_view, to: to_view, tokens, total: scanned })
+    }
+}
+
+fn find_resolver(
+    cx: &mut Context<'_>,
+    name: Option<&str>,
+    parameter: &str,
+) -> Result<(ResolverRef, ResolverView), Stop> {
+    let Some(name) = name.filter(|name| !name.is_empty()) else {
+        return Err(Refusal::Other(format!("the parameter '{parameter}' is missing")).into());
+    };
+    let configuration = cx.view.configuration();
+    let key = ResolverName::from(name);
+    let definition = configuration.resolvers.get(&key);
+    let view = definition.map(|definition| ResolverView::new(&key, definition));
+    let found = view.and_then(|view| Some((resolver_ref(cx, &view.spec)?, view)));
+    match found {
+        Some((resolver, _)) if is_local_admins(&resolver.spec) => {
+            Err(Refusal::Other("local administrators cannot be migrated".to_owned()).into())
+        }
+        Some(found) => Ok(found),
+        None => Err(Refusal::Other(format!("there is no resolver {name}")).into()),
+    }
+}

@@ -1,0 +1,182 @@
+//! `system/setResolver`: creates, changes and renames definitions.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::migrate_tokens::{map_user_ids, move_tokens};
+use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, reseal_for_rename};
+use super::{is_valid_name, required};
+use crate::context::{Context, Request};
+use crate::decide::stored::settings::mark_modified;
+use crate::decision::{Defect, Refusal, Stop};
+use crate::facts::{Answer, Question, ResolverRef};
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::resolver_failure::ResolverFailure;
+use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, name_of};
+use crate::settings::parse_bool;
+use crate::user::{ResolverName, ResolverSpec};
+
+/// `system/setResolver`: creates, updates or renames a definition.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SetResolver {
+    pub name: Option<String>,
+    /// `type`.
+    pub kind: Option<String>,
+    /// Absent or empty to create a resolver, equal to `name` to update it, or its old name to rename it.
+    pub previous_name: Option<String>,
+    /// `readonly`: marks a managed resolver; empty is ignored.
+    pub readonly: Option<String>,
+    /// The remaining parameters. Unknown ones are ignored.
+    pub parameters: BTreeMap<String, String>,
+}
+
+impl Request for SetResolver {
+    type Reply = ();
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    /// A rename scans and rewrites tokens.
+    const NEEDS_READ_BARRIER: bool = true;
+    /// Changing the user ID attribute requires listing all users.
+    const SLOW: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let name = ResolverName::from(required(self.name.as_deref(), "name")?);
+        cx.audit.info = name.as_str().into();
+        let readonly = self.readonly()?;
+        let kind = self.kind(&name)?;
+        let previous = self.previous(cx, &name, kind)?;
+        let definition = self.definition(cx, &name, kind, readonly, previous.as_ref())?;
+        cx.audit.success = true;
+        if previous.as_ref().is_some_and(|(old, stored)| *old == name && *stored == definition) {
+            // Scripts often resend unchanged settings. Skip the write to keep caches and connections.
+            return Ok(());
+        }
+        let spec = crate::resolver_name::spec(kind, name.as_str());
+        let resolver = ResolverRef::new(spec.clone(), definition.clone());
+        check_loadable(cx, resolver.clone())?;
+        if let Some((old_name, old)) = previous {
+            let old_spec = crate::resolver_name::spec(kind, old_name.as_str());
+            let before = ResolverRef::new(old_spec.clone(), old.clone());
+            let ids = match changes_user_ids(kind, &old, &definition) {
+                true => Some(map_user_ids(cx, &before, &resolver)?),
+                false => None,
+            };
+            if old_name != name || ids.is_some() {
+                move_tokens(cx, &old_spec, &spec, ids.as_ref())?;
+            }
+            if old_name != name {
+                rewrite_realms(cx, &old_spec, &spec);
+                cx.view.delete(Key::Resolver(old_name));
+            }
+        }
+        cx.view.put(Key::Resolver(name), Record::Resolver(definition));
+        mark_modified(cx);
+        Ok(())
+    }
+}
+
+impl SetResolver {
+    fn readonly(&self) -> Result<Option<bool>, Refusal> {
+        let Some(text) = self.readonly.as_deref().filter(|text| !text.is_empty()) else { return Ok(None) };
+        let problem = "expected a boolean such as 'true' or 'false'".to_owned();
+        parse_bool(text).map(Some).ok_or_else(|| Refusal::invalid("readonly", problem))
+    }
+
+    fn kind(&self, name: &ResolverName) -> Result<ResolverKind, Refusal> {
+        if !is_valid_name(name.as_str()) {
+            return Err(Refusal::invalid("name", "must be at least 4 letters, digits, '_' or '-'"));
+        }
+        self.parse_kind()
+    }
+
+    pub(super) fn parse_kind(&self) -> Result<ResolverKind, Refusal> {
+        let requested = required(self.kind.as_deref(), "type")?;
+        let known = KINDS.iter().find(|known| known.1 == requested).map(|known| known.0);
+        known.ok_or_else(|| Refusal::Other(format!("there is no resolver type '{requested}'")))
+    }
+
+    /// Returns the definition to replace, with its name, or `None` when creating.
+    pub(super) fn previous(
+        &self,
+        cx: &mut Context<'_>,
+        name: &ResolverName,
+        kind: ResolverKind,
+    ) -> Result<Option<(ResolverName, Arc<ResolverV1>)>, Refusal> {
+        let configuration = cx.view.configuration();
+        let previous = self.previous_name.as_deref().filter(|text| !text.is_empty()).map(ResolverName::from);
+        for affected in previous.iter().chain([name]) {
+            if affected.as_str() == LOCAL_ADMIN_RESOLVER {
+                return Err(Refusal::Other(format!("the resolver {affected} cannot be changed")));
+            }
+        }
+        if previous.as_ref() != Some(name) && configuration.resolvers.contains_key(name) {
+            return Err(Refusal::ResolverExists(name.to_string()));
+        }
+        let Some(previous) = previous else { return Ok(None) };
+        let Some(old) = configuration.resolvers.get(&previous) else {
+            return Err(Refusal::Other(format!("there is no resolver {previous} to change")));
+        };
+        if old.kind != kind {
+            return Err(Refusal::Other(format!("the type of the resolver {previous} cannot be changed")));
+        }
+        Ok(Some((previous, old.clone())))
+    }
+
+    /// Returns the definition as it would be stored under this name.
+    pub(super) fn definition(
+        &self,
+        cx: &mut Context<'_>,
+        name: &ResolverName,
+        kind: ResolverKind,
+        readonly: Option<bool>,
+        previous: Option<&(ResolverName, Arc<ResolverV1>)>,
+    ) -> Result<Arc<ResolverV1>, Stop> {
+        let previous = previous.map(|(name, definition)| PreviousResolver { name, definition });
+        let reader =
+            ParameterReader { name, kind, sent: &self.parameters, previous, keyring: cx.facts.keyring };
+        if let Some(previous) = previous.filter(|previous| previous.definition.readonly) {
+            if readonly == Some(false) || !self.is_unchanged(previous.definition) {
+                return Err(Refusal::Other("a managed resolver can only be renamed".to_owned()).into());
+            }
+            let parameters = reseal_for_rename(&reader, previous, &mut cx.random)?;
+            return Ok(Arc::new(ResolverV1 { kind, parameters, readonly: true }));
+        }
+        if kind == ResolverKind::Sql && readonly == Some(true) {
+            let text = "to create a managed resolver, import its users";
+            return Err(Refusal::Other(text.to_owned()).into());
+        }
+        let parameters = reader.read(&mut cx.random)?;
+        Ok(Arc::new(ResolverV1 { kind, parameters, readonly: readonly.unwrap_or(false) }))
+    }
+
+    /// Returns true if the submitted parameters match the stored definition.
+    fn is_unchanged(&self, stored: &ResolverV1) -> bool {
+        self.parameters.iter().all(|(name, sent)| match stored.parameters.get(name.as_str()) {
+            Some(Parameter::Plain(text)) => **text == *sent.trim(),
+            Some(Parameter::Secret(_)) => sent.is_empty(),
+            None => true,
+        })
+    }
+}
+
+/// Checks that a resolver can be instantiated, before it is stored or used.
+pub(crate) fn check_loadable(cx: &Context<'_>, resolver: ResolverRef) -> Result<(), Stop> {
+    let name = name_of(&resolver.spec).to_owned();
+    let answer = cx.ask(Question::LoadResolver { resolver })?;
+    if matches!(answer, Answer::Loaded) {
+        return Ok(());
+    }
+    let failure = answer.resolver_failure().ok_or(Defect::Answer("whether a resolver can be used"))?;
+    let message = format!("unable to instantiate the resolver {name}: {failure}");
+    Err(Refusal::ResolverFailed(ResolverFailure::new(failure.cause, message)).into())
+}
+
+/// Renames the resolver in all realms, keeping its position.
+fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) {
+    let configuration = cx.view.configuration();
+    for (name, realm) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(old)) {
+        let renamed = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
+        let resolvers = realm.resolvers.iter().map(renamed).collect();
+        cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
+    }
+}

@@ -1,0 +1,70 @@
+//! Provider failover. Providers are tried in order, once each, until one is reachable.
+
+use crate::backoff::Backoff;
+use crate::time::UnixMillis;
+use crate::user::ProviderName;
+
+/// The outcome of one delivery attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SendOutcome {
+    Sent,
+    /// The provider was reached but reported a failure. There is no failover, because the message may have been sent.
+    Refused,
+    /// The provider could not be reached.
+    Unavailable,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NextStep {
+    /// Try this provider and report the outcome.
+    Try(ProviderName),
+    Sent,
+    Refused,
+    /// None of the providers can be reached.
+    NoneReachable,
+}
+
+/// The failover state of one message.
+#[derive(Clone, Debug)]
+pub struct Failover {
+    providers: Vec<ProviderName>,
+    position: usize,
+}
+
+impl Failover {
+    #[must_use]
+    pub const fn new(providers: Vec<ProviderName>) -> Self {
+        Self { providers, position: 0 }
+    }
+
+    /// Selects the next provider that is not in backoff.
+    pub fn begin(&mut self, backoff: &Backoff, now: UnixMillis) -> NextStep {
+        while let Some(provider) = self.providers.get(self.position) {
+            if backoff.blocked_until(provider.as_str(), now).is_none() {
+                return NextStep::Try(provider.clone());
+            }
+            self.position += 1;
+        }
+        NextStep::NoneReachable
+    }
+
+    /// Records the outcome of the last attempt and returns the next step.
+    pub fn report(&mut self, outcome: SendOutcome, backoff: &mut Backoff, now: UnixMillis) -> NextStep {
+        let Some(provider) = self.providers.get(self.position) else { return NextStep::NoneReachable };
+        match outcome {
+            SendOutcome::Sent => {
+                backoff.record_success(provider.as_str());
+                NextStep::Sent
+            }
+            SendOutcome::Refused => {
+                backoff.record_success(provider.as_str());
+                NextStep::Refused
+            }
+            SendOutcome::Unavailable => {
+                backoff.record_failure(provider.as_str(), now);
+                self.position += 1;
+                self.begin(backoff, now)
+            }
+        }
+    }
+}

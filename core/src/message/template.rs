@@ -1,0 +1,307 @@
+//! Message templates and placeholder expansion.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::secret::{SecretText, as_plaintext};
+
+/// The OTP placeholder in SMS and e-mail templates.
+pub const OTP: &str = "<otp>";
+
+#[derive(Clone, Copy, Debug)]
+pub struct MessageValues<'a> {
+    pub otp: &'a SecretText,
+    pub serial: &'a str,
+    pub transaction: &'a str,
+}
+
+/// Maximum placeholder length. Bounds the search in templates with many brackets.
+const PLACEHOLDER_MAX: usize = 100;
+
+/// Expands placeholders in a single pass, so values are never expanded again. Unknown placeholders are kept.
+fn fill<'v>(text: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
+    let mut filled = String::with_capacity(text.len());
+    let mut rest = text;
+    while let Some(at) = rest.find(['<', '$']) {
+        let (before, from) = rest.split_at(at);
+        filled.push_str(before);
+        let close = if from.starts_with('<') { b'>' } else { b'}' };
+        let end = from.bytes().take(PLACEHOLDER_MAX).position(|byte| byte == close);
+        let candidate = end.and_then(|end| from.split_at_checked(end + 1));
+        match candidate.and_then(|(name, after)| Some((value_of(name)?, after))) {
+            Some((value, after)) => {
+                filled.push_str(value);
+                rest = after;
+            }
+            None => {
+                let mut letters = from.chars();
+                filled.extend(letters.next());
+                rest = letters.as_str();
+            }
+        }
+    }
+    filled.push_str(rest);
+    filled
+}
+
+/// The provider-independent content of a message. It is encrypted while in the outbox.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Content {
+    /// Phone number or e-mail address.
+    pub to: String,
+    #[serde(with = "as_plaintext")]
+    pub otp: SecretText,
+    pub serial: String,
+    pub transaction: String,
+    pub wording: MessageBody,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MessageBody {
+    Sms(SmsText),
+    Mail(MailText),
+    Call(CallText),
+    /// A push request, which needs no template.
+    Push,
+    /// A notification e-mail about a token. The provider's OTP template does not apply. Requires format level 4.
+    Notice(MailText),
+}
+
+impl Content {
+    #[must_use]
+    pub fn placeholder_values(&self) -> MessageValues<'_> {
+        MessageValues { otp: &self.otp, serial: &self.serial, transaction: &self.transaction }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CallText {
+    /// The text, with the placeholder `{otp}`, which the provider fills.
+    pub message: Box<str>,
+    /// The language; `None` leaves it to the provider.
+    pub language: Option<Box<str>>,
+}
+
+/// The text of an SMS before its placeholders are filled.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SmsText(String);
+
+impl SmsText {
+    /// Creates a template, prepending the OTP placeholder if `text` lacks it.
+    #[must_use]
+    pub fn new(text: &str) -> Self {
+        Self(match text {
+            "" => OTP.to_owned(),
+            _ if text.contains(OTP) => text.to_owned(),
+            _ => format!("{OTP} {text}"),
+        })
+    }
+
+    #[must_use]
+    pub fn fill(&self, placeholders: MessageValues<'_>) -> SecretText {
+        SecretText::new(fill(&self.0, |name| match name {
+            OTP => Some(placeholders.otp.expose()),
+            "<serial>" => Some(placeholders.serial),
+            "<transactionid>" => Some(placeholders.transaction),
+            _ => None,
+        }))
+    }
+}
+
+/// The subject to use if neither a policy nor the provider sets one.
+const SUBJECT: &str = "Your OTP";
+
+/// An e-mail template defined by policies.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MailText {
+    /// The subject, if a policy sets one.
+    pub subject: Option<Box<str>>,
+    /// The body, if a policy sets one.
+    pub body: Option<Box<str>>,
+    /// The token owner's attributes, for `${attribute}`.
+    pub attributes: BTreeMap<String, String>,
+}
+
+/// Subject and text of an e-mail. Both may contain the OTP.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mail {
+    /// Never contains line breaks.
+    pub subject: SecretText,
+    pub body: SecretText,
+}
+
+impl MailText {
+    /// Expands the subject and body. If the body has no OTP placeholder, the OTP is appended without a space.
+    #[must_use]
+    pub fn fill(&self, placeholders: MessageValues<'_>, provider_subject: Option<&str>) -> Mail {
+        let value_of = |name: &str| match name {
+            OTP | "${otp}" => Some(placeholders.otp.expose()),
+            "<serial>" | "${serial}" => Some(placeholders.serial),
+            _ => {
+                let attribute = name.strip_prefix("${")?.strip_suffix('}')?;
+                self.attributes.get(attribute).map(String::as_str)
+            }
+        };
+        let subject = self.subject.as_deref().or(provider_subject).unwrap_or(SUBJECT);
+        // Line breaks would allow header injection.
+        let subject = fill(subject, value_of).replace(['\r', '\n'], " ");
+        let body = self.body.as_deref().unwrap_or(OTP);
+        let suffix = if body.contains(OTP) { "" } else { OTP };
+        let body = fill(&format!("{body}{suffix}"), |name| match name {
+            "${Subject}" => Some(&subject),
+            _ => value_of(name),
+        });
+        Mail { subject: SecretText::new(subject), body: SecretText::new(body) }
+    }
+}
+
+/// Header values that a template can refer to.
+#[derive(Clone, Copy, Debug)]
+pub struct Headers<'a> {
+    pub from: &'a str,
+    pub to: &'a str,
+    /// The date in RFC 5322 format.
+    pub date: &'a str,
+    /// The e-mail's `Message-ID` (RFC 5322 section 3.6.4).
+    pub id: &'a str,
+    pub subject: Option<&'a str>,
+}
+
+/// An e-mail rendered from a template, before the connector encodes it for transport.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RenderedMail {
+    /// Header names and values. Values contain no line breaks but may contain the OTP.
+    pub headers: Vec<(String, SecretText)>,
+    pub body: SecretText,
+}
+
+impl MailText {
+    /// Renders a provider's template, which includes headers and overrides policies. Missing headers are added, except
+    /// for content headers.
+    #[must_use]
+    pub fn render(
+        &self,
+        placeholders: MessageValues<'_>,
+        template: &str,
+        headers: &Headers<'_>,
+    ) -> RenderedMail {
+        let subject = headers.subject.unwrap_or(SUBJECT);
+        let values = |name: &str| match name {
+            "<otp>" | "${otp}" => Some(placeholders.otp.expose()),
+            "<serial>" | "${serial}" => Some(placeholders.serial),
+            "${Subject}" => Some(subject),
+            "${From}" => Some(headers.from),
+            "${To}" => Some(headers.to),
+            "${Date}" => Some(headers.date),
+            _ => self.attributes.get(name.strip_prefix("${")?.strip_suffix('}')?).map(String::as_str),
+        };
+        let template = template.replace("\r\n", "\n");
+        let parts = template.split_once("\n\n").and_then(|(head, body)| Some((parse_headers(head)?, body)));
+        let (head, body) = parts.unwrap_or((Vec::new(), &template));
+        let mut filled: Vec<(String, String)> =
+            head.into_iter().map(|(name, value)| (name.to_owned(), fill(&value, values))).collect();
+        let default_headers = [
+            ("From", headers.from),
+            ("To", headers.to),
+            ("Subject", subject),
+            ("Date", headers.date),
+            ("Message-ID", headers.id),
+            ("MIME-Version", "1.0"),
+        ];
+        for (name, value) in default_headers {
+            if !filled.iter().any(|(known, _)| known.eq_ignore_ascii_case(name)) {
+                filled.push((name.to_owned(), value.to_owned()));
+            }
+        }
+        let in_one_line = |value: String| SecretText::new(value.replace(['\r', '\n'], " "));
+        RenderedMail {
+            headers: filled.into_iter().map(|(name, value)| (name, in_one_line(value))).collect(),
+            body: SecretText::new(fill(body, values)),
+        }
+    }
+}
+
+/// Parses headers and unfolds continuation lines. Returns `None` if any line is not a header.
+fn parse_headers(head: &str) -> Option<Vec<(&str, String)>> {
+    let mut fields: Vec<(&str, String)> = Vec::new();
+    for line in head.lines() {
+        if line.starts_with([' ', '\t']) {
+            let (_, value) = fields.last_mut()?;
+            value.push(' ');
+            value.push_str(line.trim());
+            continue;
+        }
+        let (name, value) = line.split_once(':')?;
+        if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return None;
+        }
+        fields.push((name, value.trim().to_owned()));
+    }
+    Some(fields)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn placeholders_are_replaced_once_and_unknown_ones_stay() {
+        let value_of = |name: &str| match name {
+            "<a>" => Some("<b>${c}"),
+            "<b>" => Some("no"),
+            "${c}" => Some("<a>"),
+            _ => None,
+        };
+        for (text, filled) in [
+            ("", ""),
+            ("<a>", "<b>${c}"),
+            ("x<a>${c}<a>y", "x<b>${c}<a><b>${c}y"),
+            ("1 < 2 <a>", "1 < 2 <b>${c}"),
+            ("$5 ${d} ${1+1} ${c", "$5 ${d} ${1+1} ${c"),
+            ("<<a>", "<<b>${c}"),
+            ("ü<ö>€$", "ü<ö>€$"),
+        ] {
+            assert_eq!(fill(text, value_of), filled, "{text}");
+        }
+    }
+
+    #[test]
+    fn templates_may_include_headers() {
+        let attributes = BTreeMap::from([("surname".to_owned(), "Groß\nBcc: all@example.org".to_owned())]);
+        let text = MailText { subject: Some("no".into()), body: Some("no".into()), attributes };
+        let otp = SecretText::from("287082");
+        let headers = Headers {
+            from: "otp@example.org",
+            to: "hans@example.org",
+            date: "today",
+            id: "<1@example.org>",
+            subject: None,
+        };
+        let placeholders = MessageValues { otp: &otp, serial: "E1", transaction: "" };
+        let rendered = |template: &str| {
+            let letter = text.render(placeholders, template, &headers);
+            let head = letter.headers.iter().map(|(name, value)| format!("{name}: {}\n", value.expose()));
+            format!("{}\n{}", head.collect::<String>(), letter.body.expose())
+        };
+        let default_headers = "From: otp@example.org\nTo: hans@example.org\nSubject: Your OTP\nDate: today\n\
+            Message-ID: <1@example.org>\nMIME-Version: 1.0\n\n";
+        let template = "X-Name: ${surname}\r\nContent-Type: text/html;\r\n\tcharset=utf-8\r\n\r\n<p>${otp}</p>\r\n${nosuch} ${To}";
+        let head = "X-Name: Groß Bcc: all@example.org\nContent-Type: text/html; charset=utf-8\n";
+        let body = "<p>287082</p>\n${nosuch} hans@example.org";
+        assert_eq!(rendered(template), format!("{head}{default_headers}{body}"));
+        // Anything that is not a header belongs to the body.
+        for text in ["Your code: ${otp}", "Dear Sir,\n\nit is ${otp}", " ${otp}\n\nBye"] {
+            assert_eq!(rendered(text), format!("{default_headers}{}", text.replace("${otp}", "287082")));
+        }
+    }
+
+    #[test]
+    fn subjects_have_one_line() {
+        let mut text = MailText { subject: Some("${surname}".into()), ..MailText::default() };
+        text.attributes.insert("surname".to_owned(), "X\r\nBcc: all@example.org".to_owned());
+        let otp = SecretText::from("1");
+        let mail = text.fill(MessageValues { otp: &otp, serial: "E1", transaction: "" }, None);
+        assert_eq!(mail.subject.expose(), "X  Bcc: all@example.org");
+    }
+}

@@ -1,0 +1,119 @@
+//! Extraction and masking of passwords in URLs such as `https://user:password@host/`.
+
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+pub const SECRET_MASK: &str = "********";
+
+/// A URL split around its password.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UrlParts<'a> {
+    /// Scheme and user.
+    pub before: &'a str,
+    /// The password, still percent-encoded. `None` if there is only a user name.
+    pub password: Option<&'a str>,
+    /// The `@`, and everything after it.
+    pub after: &'a str,
+}
+
+impl<'a> UrlParts<'a> {
+    /// Splits a URL. Returns `None` if it has no user name.
+    #[must_use]
+    pub fn parse(url: &'a str) -> Option<Self> {
+        let begin = url.find("://")? + 3;
+        let rest = url.get(begin..)?;
+        let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
+        let authority = rest.get(..end)?;
+        // An unescaped slash in a password ends the authority too early, but the password must still be found.
+        let is_cut = || {
+            let (_, port) = authority.rsplit_once(':')?;
+            (!port.bytes().all(|byte| byte.is_ascii_digit()) && !port.ends_with(']')).then_some(rest)
+        };
+        let at = authority.rfind('@').or_else(|| is_cut()?.rfind('@'))?;
+        let (login, after_login) = rest.split_at_checked(at)?;
+        let (user, password) = login.split_once(':').map_or((login, None), |(user, word)| (user, Some(word)));
+        Some(Self { before: url.get(..begin + user.len())?, password, after: after_login })
+    }
+
+    #[must_use]
+    pub fn decoded_password(&self) -> Option<String> {
+        self.password.map(|text| percent_decode_str(text).decode_utf8_lossy().into_owned())
+    }
+
+    #[must_use]
+    pub fn without_password(&self) -> String {
+        format!("{}{}", self.before, self.after)
+    }
+
+    /// Returns the URL with the given password, which this method percent-encodes.
+    #[must_use]
+    pub fn with_password(&self, plaintext: &str) -> String {
+        format!("{}:{}{}", self.before, utf8_percent_encode(plaintext, NON_ALPHANUMERIC), self.after)
+    }
+}
+
+/// Masks a URL's password. Returns `None` if it has none.
+#[must_use]
+pub fn masked(url: &str) -> Option<String> {
+    let parts = UrlParts::parse(url)?;
+    parts.password.map(|_| format!("{}:{SECRET_MASK}{}", parts.before, parts.after))
+}
+
+/// Masks every password in a list of URLs. Returns `None` if there are none.
+#[must_use]
+pub fn mask_all(urls: &str) -> Option<String> {
+    let mut found = false;
+    let mut text = String::with_capacity(urls.len());
+    for piece in urls.split_inclusive([' ', ',']) {
+        let redacted = masked(piece);
+        found |= redacted.is_some();
+        text.push_str(redacted.as_deref().unwrap_or(piece));
+    }
+    found.then_some(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finds_and_masks_passwords() {
+        for (url, password, redacted) in [
+            (
+                "https://me:geheim@h.example/x?a=b@c",
+                Some("geheim"),
+                Some("https://me:********@h.example/x?a=b@c"),
+            ),
+            ("http://me:a%40b%3A@h:8080", Some("a@b:"), Some("http://me:********@h:8080")),
+            ("http://me:a:b@c@h", Some("a:b@c"), Some("http://me:********@h")),
+            ("http://me:a/b@h/", Some("a/b"), Some("http://me:********@h/")),
+            ("http://me:@h", Some(""), Some("http://me:********@h")),
+            ("http://me@h", None, None),
+            ("http://h:80/a@b", None, None),
+            ("http://[::1]/a@b", None, None),
+            ("http://[::1]:80/a:b@c", None, None),
+            ("me:geheim@h", None, None),
+            ("", None, None),
+        ] {
+            assert_eq!(
+                UrlParts::parse(url).and_then(|parts| parts.decoded_password()).as_deref(),
+                password,
+                "{url}"
+            );
+            assert_eq!(masked(url).as_deref(), redacted, "{url}");
+        }
+        let all = "http://a:x@b, http://c http://d:y@e/";
+        let redacted = "http://a:********@b, http://c http://d:********@e/";
+        assert_eq!(mask_all(all).as_deref(), Some(redacted));
+        assert_eq!(mask_all("http://a, http://b"), None);
+    }
+
+    #[test]
+    fn password_round_trips() {
+        for password in ["geheim", "a@b:/ ?#%&,\"", "ü", ""] {
+            let url = UrlParts::parse("https://me@h/x").unwrap().with_password(password);
+            let parts = UrlParts::parse(&url).unwrap();
+            assert_eq!(parts.decoded_password().as_deref(), Some(password), "{url}");
+            assert_eq!(parts.without_password(), "https://me@h/x");
+        }
+    }
+}

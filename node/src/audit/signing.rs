@@ -1,0 +1,123 @@
+//! Signs the head of the audit log.
+//!
+//! The leader signs every thousand rows, and once a minute if there are new rows. A signature is itself a replicated
+//! row. The Ed25519 key pair is derived from a cluster secret, so any node can sign, and anyone with the public key can
+//! verify an export.
+
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
+use tessera_core::audit::HistoryRow;
+use tessera_core::audit::signature::SealV1;
+use tessera_core::decide::cluster::audit_signing::{AppendSignature, signing_secret};
+use tessera_core::decision::Refusal;
+use tessera_raft::cluster::HistoryError;
+use tokio::time::Instant;
+
+use crate::node::Node;
+use crate::run::RunError;
+
+/// How often the head is checked.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// Maximum time that new rows stay unsigned.
+const SEAL_AFTER: Duration = Duration::from_secs(60);
+/// Unsigned rows that trigger a signature. Verifying a row requires following the chain to the next signature.
+const SEAL_ROWS: u64 = 1000;
+/// DER prefix of a 32-byte Ed25519 public key (RFC 8410, section 4).
+const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
+const PEM_BEGIN: &str = "-----BEGIN PUBLIC KEY-----";
+const PEM_END: &str = "-----END PUBLIC KEY-----";
+
+/// The key that verifies signatures of the audit log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PublicKey([u8; 32]);
+
+impl PublicKey {
+    /// Returns true if the signature was made with the matching private key.
+    #[must_use]
+    pub fn verifies(&self, seal: &SealV1) -> bool {
+        let message = SealV1::message(seal.at, seal.number, &seal.hash);
+        UnparsedPublicKey::new(&ED25519, self.0).verify(message.as_bytes(), &seal.signature).is_ok()
+    }
+
+    /// Encodes the key as a PEM `SubjectPublicKeyInfo`.
+    #[must_use]
+    pub fn to_pem(&self) -> String {
+        let der: Vec<u8> = SPKI_PREFIX.iter().chain(&self.0).copied().collect();
+        format!("{PEM_BEGIN}\n{}\n{PEM_END}\n", STANDARD.encode(der))
+    }
+
+    /// Reads the output of [`Self::to_pem`].
+    #[must_use]
+    pub fn from_pem(text: &str) -> Option<Self> {
+        let inner = text.split_once(PEM_BEGIN)?.1.split_once(PEM_END)?.0;
+        let der = STANDARD.decode(inner.split_whitespace().collect::<String>()).ok()?;
+        Some(Self(der.strip_prefix(&SPKI_PREFIX)?.try_into().ok()?))
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum SignAuditError {
+    #[error("the audit log signing key is missing or cannot be decrypted")]
+    Key,
+    #[error("failed to read the audit log")]
+    History(#[from] HistoryError),
+    #[error(transparent)]
+    Run(#[from] RunError),
+    #[error("the signature was refused: {0}")]
+    Refused(Refusal),
+}
+
+impl Node {
+    fn key_pair(&self) -> Option<Ed25519KeyPair> {
+        let secret = signing_secret(&*self.store().view(), &self.keyring()).ok()??;
+        Ed25519KeyPair::from_seed_unchecked(&secret).ok()
+    }
+
+    /// Returns the key that verifies audit log signatures, or `None` until the cluster is bootstrapped.
+    #[must_use]
+    pub fn audit_key(&self) -> Option<PublicKey> {
+        Some(PublicKey(self.key_pair()?.public_key().as_ref().try_into().ok()?))
+    }
+
+    /// Signs the newest audit row and returns its number, or `None` if there is nothing new. The leader also does this
+    /// periodically.
+    pub async fn seal_audit(&self) -> Result<Option<u64>, SignAuditError> {
+        // Use a barrier, because a signature that this node just made may not be applied locally yet.
+        let head = self.store().barrier().await.map_err(RunError::from)?.history();
+        self.store().wait_for_history().await?;
+        let newest = self.store().history().row(head.number)?;
+        if matches!(newest, None | Some(HistoryRow::Seal(_))) {
+            return Ok(None);
+        }
+        let at = self.store().now();
+        let pair = self.key_pair().ok_or(SignAuditError::Key)?;
+        let signature = pair.sign(SealV1::message(at, head.number, &head.hash).as_bytes());
+        let seal = SealV1 { at, number: head.number, hash: head.hash, signature: signature.as_ref().into() };
+        self.run_internal("audit/seal", AppendSignature(seal)).await?.map_err(SignAuditError::Refused)?;
+        Ok(Some(head.number))
+    }
+}
+
+/// Signs the audit log periodically while this node is the leader.
+pub(crate) async fn sign_periodically(node: Node) {
+    let (mut signed, mut at) = (0, Instant::now());
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        let head = node.store().view().history().number;
+        if !node.is_leader() {
+            (signed, at) = (head, Instant::now());
+            continue;
+        }
+        let due = head >= signed + SEAL_ROWS || (head > signed && at.elapsed() >= SEAL_AFTER);
+        if !due {
+            continue;
+        }
+        match node.seal_audit().await {
+            Ok(_) => (signed, at) = (head, Instant::now()),
+            Err(error) => tracing::warn!(error = %error, "failed to sign the audit log"),
+        }
+    }
+}

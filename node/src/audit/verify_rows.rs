@@ -1,0 +1,171 @@
+//! Verifies history rows against the next signature, or against the chain head in the replicated state.
+
+use tessera_core::audit::HistoryRow;
+use tessera_core::audit::signature::SealV1;
+use tessera_raft::cluster::{HistoryCheck, HistoryError, HistoryHead};
+use tessera_raft::history::{ChainedRow, HistoryReader, chain};
+
+use super::signing::PublicKey;
+use crate::node::Node;
+
+/// Rows read at a time.
+const READ_ROWS: usize = 256;
+/// Limit on the rows scanned for the next signature, which is normally much closer. Without one, only the hash links
+/// are checked.
+const SEGMENT_ROWS_MAX: usize = 20_000;
+
+/// Reads and verifies rows. Request them in ascending order, because rows up to the next signature are cached.
+pub(super) struct RowVerifier<'a> {
+    history: &'a HistoryReader,
+    head: HistoryHead,
+    key: Option<&'a PublicKey>,
+    segment: Vec<(ChainedRow, bool)>,
+}
+
+/// Returns the signature that a row contains, if any.
+pub(super) fn parse_seal(row: &ChainedRow) -> Option<SealV1> {
+    match row.decode() {
+        Ok(HistoryRow::Seal(seal)) => Some(seal),
+        _ => None,
+    }
+}
+
+impl<'a> RowVerifier<'a> {
+    pub(super) const fn new(
+        history: &'a HistoryReader,
+        head: HistoryHead,
+        key: Option<&'a PublicKey>,
+    ) -> Self {
+        Self { history, head, key, segment: Vec::new() }
+    }
+
+    /// Returns a row and whether it is verified, or `None` if it has been pruned.
+    pub(super) fn row(&mut self, number: u64) -> Result<Option<(ChainedRow, bool)>, HistoryError> {
+        let known = |segment: &[(ChainedRow, bool)]| {
+            let at = segment.binary_search_by_key(&number, |(row, _)| row.number).ok()?;
+            segment.get(at).cloned()
+        };
+        if let Some(row) = known(&self.segment) {
+            return Ok(Some(row));
+        }
+        self.segment = self.read(number)?;
+        Ok(known(&self.segment))
+    }
+
+    /// Reads the rows from `first` up to the next signed row, or up to the head.
+    fn read(&self, first: u64) -> Result<Vec<(ChainedRow, bool)>, HistoryError> {
+        let mut previous = self.history.hash(first.saturating_sub(1))?.unwrap_or_default();
+        let mut rows: Vec<(ChainedRow, bool)> = Vec::new();
+        let mut next = first;
+        let mut end = None;
+        while end.is_none() && next <= self.head.number && rows.len() < SEGMENT_ROWS_MAX {
+            let more = self.history.range(next, self.head.number, READ_ROWS)?;
+            if more.is_empty() {
+                break;
+            }
+            for row in more {
+                let is_linked = row.number == next && chain(&previous, row.number, &row.bytes) == row.hash;
+                previous = row.hash;
+                next = row.number.saturating_add(1);
+                let seal = parse_seal(&row).filter(|seal| seal.number >= first);
+                rows.push((row, is_linked));
+                if let Some(seal) = seal {
+                    end = Some((seal.number, self.is_genuine(&seal, &rows)));
+                    break;
+                }
+            }
+        }
+        let (last, mut verified) = end.unwrap_or_else(|| match rows.last() {
+            Some((row, _)) if row.number == self.head.number => (row.number, row.hash == self.head.hash),
+            Some((row, _)) => (row.number, true),
+            None => (0, false),
+        });
+        rows.retain(|(row, _)| row.number <= last);
+        for (_, proven) in rows.iter_mut().rev() {
+            verified &= *proven;
+            *proven = verified;
+        }
+        Ok(rows)
+    }
+
+    /// Returns whether a signature is valid and matches the row with its number.
+    fn is_genuine(&self, seal: &SealV1, rows: &[(ChainedRow, bool)]) -> bool {
+        let stored = rows.iter().rev().find(|(row, _)| row.number == seal.number);
+        stored.is_some_and(|(row, _)| row.hash == seal.hash) && self.key.is_some_and(|key| key.verifies(seal))
+    }
+}
+
+/// An invalid signature.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AuditSignatureError {
+    /// The signature was altered or made with another key.
+    #[error("row {0} is a signature that was not made with the key of this cluster")]
+    Forged(u64),
+    /// The signature is genuine, but the preceding rows are not the ones that were signed.
+    #[error("row {0} is a signature that does not match the preceding rows")]
+    RowMismatch(u64),
+}
+
+impl AuditSignatureError {
+    /// Returns the row of the signature.
+    #[must_use]
+    pub const fn row(self) -> u64 {
+        match self {
+            Self::Forged(row) | Self::RowMismatch(row) => row,
+        }
+    }
+}
+
+/// The result of verifying a node's audit log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AuditCheck {
+    /// The result of verifying the hash chain.
+    pub chain: HistoryCheck,
+    /// Valid signatures among the rows verified.
+    pub seals: u64,
+    /// The last row covered by a signature, or 0.
+    pub signed: u64,
+    /// The first invalid signature.
+    pub error: Option<AuditSignatureError>,
+}
+
+impl Node {
+    /// Verifies the hash chain and signatures of up to `limit` local rows, starting at `from`.
+    pub async fn verify_audit(&self, from: u64, limit: usize) -> Result<AuditCheck, HistoryError> {
+        let chain = self.store().verify_history(from, limit).await?;
+        let (history, key) = (self.store().history(), self.audit_key());
+        let check = move || check_seals(&history, key.as_ref(), from, chain);
+        tokio::task::spawn_blocking(check).await.unwrap_or(Err(HistoryError::Closed))
+    }
+}
+
+fn check_seals(
+    history: &HistoryReader,
+    key: Option<&PublicKey>,
+    from: u64,
+    chain: HistoryCheck,
+) -> Result<AuditCheck, HistoryError> {
+    let mut check = AuditCheck { chain, seals: 0, signed: 0, error: None };
+    let mut next = from.max(chain.anchor.number.saturating_add(1));
+    while next <= chain.verified.number {
+        let rows = history.range(next, chain.verified.number, READ_ROWS)?;
+        let Some(last) = rows.last() else { break };
+        next = last.number.saturating_add(1);
+        for row in &rows {
+            let Some(seal) = parse_seal(row) else { continue };
+            if !key.is_some_and(|key| key.verifies(&seal)) {
+                check.error = Some(AuditSignatureError::Forged(row.number));
+                return Ok(check);
+            }
+            // The signed row may have been removed since.
+            let removed = seal.number < chain.anchor.number;
+            if !removed && history.hash(seal.number)? != Some(seal.hash) {
+                check.error = Some(AuditSignatureError::RowMismatch(row.number));
+                return Ok(check);
+            }
+            check.seals += 1;
+            check.signed = seal.number;
+        }
+    }
+    Ok(check)
+}

@@ -1,0 +1,261 @@
+//! Audit log retention.
+//!
+//! The limits are `audit.retention_days` and `audit.retention_rows` in the system configuration, and the disk space: a
+//! full disk would stop the node, and all nodes fill up together.
+//!
+//! All nodes must remove the same rows, so removal is replicated: the leader finds the last row beyond the limits,
+//! recomputes the chain up to there, and commits that row's number and hash like any other change. A node removes only
+//! what it has applied, and only if its own row has that hash. Nodes with different limits could neither repair nor
+//! compare each other's audit logs.
+
+use std::time::Duration;
+
+use tessera_core::audit::HistoryRow;
+use tessera_core::decide::system::maintenance::TrimHistory;
+use tessera_core::decision::Refusal;
+use tessera_core::record::{Key, Record};
+use tessera_core::settings::AuditRetention;
+use tessera_core::state::StateRead as _;
+use tessera_core::time::UnixMillis;
+use tessera_raft::cluster::{ChainError, DiskSpace, HistoryError, HistoryHead};
+use tessera_raft::history::HistoryReader;
+
+use crate::node::Node;
+use crate::run::RunError;
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
+/// Minimum time between age-based removals, since each removal adds an audit row itself.
+const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
+/// Rows removed by one transaction.
+const TRIM_BATCH_ROWS: u64 = 1_000_000;
+const DAY_MS: u64 = 86_400_000;
+/// Rows kept however full the disk is, about 300 MB. At this size, the audit log is not what fills the disk.
+const RETAINED_ROWS_MIN: u64 = 1_000_000;
+/// Rows read at once.
+const READ_BATCH_ROWS: usize = 1000;
+
+#[derive(Debug, thiserror::Error)]
+pub enum RetentionError {
+    #[error("failed to read the audit log")]
+    History(#[from] HistoryError),
+    /// The rows to be removed failed verification, so they are kept as evidence.
+    #[error("not trimming the audit log because it is corrupt: {0}")]
+    Corrupt(ChainError),
+    #[error(transparent)]
+    Run(#[from] RunError),
+    #[error("the request was refused: {0}")]
+    Refused(Refusal),
+    #[error("the node is stopping")]
+    Stopping,
+}
+
+/// Keeps the audit log within its limits while this node is the leader.
+pub(crate) async fn enforce(node: Node) {
+    let mut limit = None;
+    loop {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+        limit = if node.is_leader() { low_disk_row_limit(&node, limit) } else { None };
+        match trim(&node, limit).await {
+            Ok(_) => {}
+            Err(error @ RetentionError::Corrupt(_)) => {
+                tracing::error!(error = %error, "the audit log cannot be trimmed and will keep growing");
+            }
+            Err(error) => tracing::warn!(error = %error, "failed to trim the audit log"),
+        }
+    }
+}
+
+/// Returns the row limit that applies while the disk is almost full.
+///
+/// The log then stops growing: it keeps as many rows as there were when the disk became almost full, and at least a
+/// million. sled reuses the space of removed rows for new ones.
+fn low_disk_row_limit(node: &Node, before: Option<u64>) -> Option<u64> {
+    let space = node.store().disk_space().filter(DiskSpace::is_low)?;
+    let state = node.store().view();
+    let rows = state.history().number.saturating_sub(state.history_anchor().number);
+    let max_rows = before.unwrap_or_else(|| row_limit(space, rows));
+    if before.is_none() {
+        tracing::warn!(
+            free_bytes = space.free,
+            rows = max_rows,
+            "the disk is almost full: new audit rows now replace the oldest ones"
+        );
+    }
+    Some(max_rows)
+}
+
+fn row_limit(space: DiskSpace, rows: u64) -> u64 {
+    // Up to a tenth more may accumulate before rows are removed.
+    let rows = if space.free < space.total / 20 { rows - rows / 10 } else { rows };
+    rows.max(RETAINED_ROWS_MIN)
+}
+
+impl Node {
+    /// On the leader, prunes the audit log on all nodes if pruning is due. Returns the number of rows removed.
+    pub async fn trim_audit(&self) -> Result<u64, RetentionError> {
+        trim(self, None).await
+    }
+}
+
+/// Removes the rows that exceed the configured limits or `max_rows`. Returns the number removed.
+async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError> {
+    let AuditRetention { days, rows } = node.configuration().settings.audit_retention();
+    let retention = AuditRetention { days, rows: rows.into_iter().chain(max_rows).min() };
+    if retention == AuditRetention::default() || !node.is_leader() {
+        return Ok(0);
+    }
+    let state = node.store().view();
+    let removed = match state.record(&Key::HistoryAnchor).map(|slot| slot.record) {
+        Some(Record::HistoryAnchor(anchor)) => Some((anchor.number, anchor.at)),
+        _ => None,
+    };
+    node.store().flush_history().await?;
+    let (head, now, history) = (state.history().number, node.store().now(), node.store().history());
+    let find_last = move || last_to_remove(&history, Limits { retention, removed, head, now });
+    let Some(last) = tokio::task::spawn_blocking(find_last).await.map_err(|_| RetentionError::Stopping)??
+    else {
+        return Ok(0);
+    };
+    let request = TrimHistory { number: last.number, hash: last.hash };
+    match node.run_internal("audit/retention", request).await?.map_err(RetentionError::Refused)? {
+        true => {
+            let count = last.number.saturating_sub(removed.map_or(0, |(number, _)| number));
+            tracing::info!(rows = count, last = last.number, "trimmed the audit log to its retention limits");
+            Ok(count)
+        }
+        false => Ok(0),
+    }
+}
+
+/// The inputs that determine which rows are removed.
+#[derive(Clone, Copy, Debug)]
+struct Limits {
+    retention: AuditRetention,
+    /// The last row removed so far, and when that was.
+    removed: Option<(u64, UnixMillis)>,
+    /// The newest row.
+    head: u64,
+    now: UnixMillis,
+}
+
+impl Limits {
+    fn anchor(&self) -> u64 {
+        self.removed.map_or(0, |(number, _)| number)
+    }
+
+    /// Returns the last row beyond the row limit. A tenth more may accumulate, so that not every new row removes an old
+    /// one.
+    fn count_cutoff(&self) -> Option<u64> {
+        let saved = self.retention.rows?;
+        let last = self.head.saturating_sub(saved);
+        (last.saturating_sub(self.anchor()) >= (saved / 10).max(2)).then_some(last)
+    }
+
+    /// Returns the age cutoff, or `None` if no age-based removal is due.
+    fn age_cutoff(&self) -> Option<UnixMillis> {
+        let age = self.retention.days?.saturating_mul(DAY_MS);
+        let is_due = self.removed.is_none_or(|(_, at)| self.now.0.abs_diff(at.0) >= AGE_TRIM_INTERVAL_MS);
+        is_due.then(|| UnixMillis(self.now.0.saturating_sub(age)))
+    }
+}
+
+/// Returns the last row to remove, with its hash from the recomputed chain.
+fn last_to_remove(history: &HistoryReader, limits: Limits) -> Result<Option<HistoryHead>, RetentionError> {
+    let by_age = match limits.age_cutoff() {
+        Some(oldest) => last_before(history, limits.anchor(), limits.head, oldest, limits.now)?,
+        None => None,
+    };
+    let Some(last) = by_age.max(limits.count_cutoff()).filter(|last| *last > limits.anchor()) else {
+        return Ok(None);
+    };
+    let last = last.min(limits.anchor().saturating_add(TRIM_BATCH_ROWS));
+    let verified = history.verify(limits.anchor().saturating_add(1), last, usize::MAX)?;
+    match verified.error {
+        Some(error) => Err(RetentionError::Corrupt(error)),
+        None => Ok(Some(verified.last)),
+    }
+}
+
+/// Returns the last row older than `oldest`. Scans linearly, because a clock correction can leave rows out of order.
+fn last_before(
+    history: &HistoryReader,
+    anchor: u64,
+    head: u64,
+    oldest: UnixMillis,
+    now: UnixMillis,
+) -> Result<Option<u64>, RetentionError> {
+    let (mut last, mut old) = (anchor, anchor);
+    while last < head.min(anchor.saturating_add(TRIM_BATCH_ROWS)) {
+        let next = last.saturating_add(1);
+        let rows = history.range(next, head, READ_BATCH_ROWS)?;
+        if rows.first().is_none_or(|row| row.number != next) {
+            return Err(RetentionError::Corrupt(ChainError::Missing(next)));
+        }
+        for row in rows {
+            let at = match row.decode()? {
+                HistoryRow::Audit(row) => row.at,
+                HistoryRow::Report(row) => row.at,
+                HistoryRow::Seal(row) => row.at,
+            };
+            if (oldest..=now).contains(&at) {
+                return Ok((old > anchor).then_some(old));
+            }
+            last = row.number;
+            // A row with a timestamp in the future is removed together with the old rows that follow it.
+            if at < oldest {
+                old = last;
+            }
+        }
+    }
+    Ok((old > anchor).then_some(old))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn limits(days: Option<u64>, rows: Option<u64>, removed: Option<(u64, u64)>) -> Limits {
+        Limits {
+            retention: AuditRetention { days, rows },
+            removed: removed.map(|(number, at)| (number, UnixMillis(at))),
+            head: 1000,
+            now: UnixMillis(10 * DAY_MS),
+        }
+    }
+
+    #[test]
+    fn row_limit_allows_ten_percent_slack() {
+        assert_eq!(limits(None, None, None).count_cutoff(), None);
+        assert_eq!(limits(None, Some(900), None).count_cutoff(), Some(100));
+        assert_eq!(limits(None, Some(900), Some((11, 0))).count_cutoff(), None);
+        assert_eq!(limits(None, Some(900), Some((10, 0))).count_cutoff(), Some(100));
+        assert_eq!(limits(None, Some(1), Some((998, 0))).count_cutoff(), None, "trimming adds a row itself");
+        assert_eq!(limits(None, Some(1), Some((997, 0))).count_cutoff(), Some(999));
+        assert_eq!(limits(None, Some(5000), None).count_cutoff(), None);
+    }
+
+    #[test]
+    fn low_disk_limit_leaves_room_for_slack() {
+        assert_eq!(row_limit(DiskSpace { free: 9, total: 100 }, 5_000_000), 5_000_000);
+        assert_eq!(row_limit(DiskSpace { free: 4, total: 100 }, 5_000_000), 4_500_000);
+        assert_eq!(
+            row_limit(DiskSpace { free: 4, total: 100 }, 15),
+            1_000_000,
+            "a small audit log should not be trimmed"
+        );
+    }
+
+    #[test]
+    fn old_rows_are_removed_once_an_hour_at_most() {
+        assert_eq!(limits(Some(3), None, None).age_cutoff(), Some(UnixMillis(7 * DAY_MS)));
+        assert_eq!(limits(None, Some(3), None).age_cutoff(), None);
+        let timestamp = 10 * DAY_MS - AGE_TRIM_INTERVAL_MS;
+        assert_eq!(limits(Some(3), None, Some((5, timestamp + 1))).age_cutoff(), None);
+        assert_eq!(limits(Some(3), None, Some((5, timestamp))).age_cutoff(), Some(UnixMillis(7 * DAY_MS)));
+        assert_eq!(
+            limits(Some(99), None, None).age_cutoff(),
+            Some(UnixMillis(0)),
+            "the cutoff should saturate at the epoch"
+        );
+    }
+}

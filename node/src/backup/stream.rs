@@ -1,0 +1,109 @@
+//! The node's side of a backup: streams a pinned state in chunks.
+
+use std::io::{self, Write};
+use std::time::Duration;
+
+use tessera_core::decide::cluster::backup_audit::TakeBackup;
+use tessera_core::decide::cluster::key_rotation::ClusterKeyUsage;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::Caller;
+use tessera_core::secret::{KeyId, Keyring};
+use tessera_raft::backup_archive::{self, ArchiveKey};
+use tessera_raft::cluster::State;
+use tokio::sync::mpsc;
+use tokio::task::spawn_blocking;
+
+use crate::node::Node;
+use crate::run::RunError;
+
+const CHUNK_BYTES: usize = 64 * 1024;
+/// Chunks buffered for the receiver. Together with the chunk being filled, this bounds a backup's memory use.
+const BUFFERED_CHUNKS: usize = 4;
+/// A receiver that stalls for this long is dropped, to release the pinned state.
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The chunks of an archive. The archive reader detects a stream that ends with an error or without a trailer.
+pub type BackupStream = mpsc::Receiver<io::Result<Vec<u8>>>;
+
+#[derive(Debug, thiserror::Error)]
+pub enum StartBackupError {
+    #[error(transparent)]
+    Refused(Refusal),
+    #[error(transparent)]
+    Run(#[from] RunError),
+}
+
+impl Node {
+    /// Starts sending the whole state, with everything committed before this call. Only one backup is sent at a time.
+    pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
+        let Ok(permit) = self.backup_permits().try_acquire_owned() else {
+            let text = "a backup of this node is already in progress: wait until it has finished";
+            return Err(StartBackupError::Refused(Refusal::Other(text.to_owned())));
+        };
+        self.run(TakeBackup, caller).await?.map_err(StartBackupError::Refused)?;
+        let state = self.store().barrier().await.map_err(RunError::from)?;
+        let (keyring, now) = (self.keyring(), self.store().now());
+        let (cluster, node) = (self.config().cluster.id.clone(), self.config().node.id);
+        let (sender, receiver) = mpsc::channel(BUFFERED_CHUNKS);
+        drop(spawn_blocking(move || {
+            let header = backup_archive::header(&state, &cluster, node, now, required_keys(&state, &keyring));
+            let mut chunks = ChunkWriter { sender, chunk: Vec::with_capacity(CHUNK_BYTES) };
+            let written = backup_archive::write(&state, &header, &mut chunks);
+            match &written {
+                Ok(()) => tracing::info!(revision = header.revision, records = header.records, "backup sent"),
+                Err(error) => tracing::warn!(error = %error, "failed to send the complete backup"),
+            }
+            drop(permit);
+        }));
+        Ok(receiver)
+    }
+}
+
+/// Lists the keys that a state needs, with check values for those that this node has.
+fn required_keys(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
+    let found = ClusterKeyUsage::of(state);
+    let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pins.keys()).copied().collect();
+    ids.sort_unstable();
+    ids.dedup();
+    let key = |id: KeyId| ArchiveKey {
+        id: id.0,
+        check: keyring.check_value(id).map(|check| check.to_vec()).unwrap_or_default(),
+        sealed: found.sealed.get(&id).copied().unwrap_or_default(),
+        pins: found.pins.get(&id).copied().unwrap_or_default(),
+    };
+    ids.into_iter().map(key).collect()
+}
+
+/// Splits the output into chunks.
+struct ChunkWriter {
+    sender: mpsc::Sender<io::Result<Vec<u8>>>,
+    chunk: Vec<u8>,
+}
+
+impl ChunkWriter {
+    fn send(&mut self) -> io::Result<()> {
+        let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
+        let sent =
+            tokio::runtime::Handle::current().block_on(self.sender.send_timeout(Ok(chunk), SEND_TIMEOUT));
+        sent.map_err(|error| match error {
+            mpsc::error::SendTimeoutError::Timeout(_) => io::ErrorKind::TimedOut.into(),
+            mpsc::error::SendTimeoutError::Closed(_) => io::ErrorKind::BrokenPipe.into(),
+        })
+    }
+}
+
+impl Write for ChunkWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.chunk.len() >= CHUNK_BYTES {
+            self.send()?;
+        }
+        let remaining = CHUNK_BYTES.saturating_sub(self.chunk.len());
+        let taken = bytes.get(..remaining).unwrap_or(bytes);
+        self.chunk.extend_from_slice(taken);
+        Ok(taken.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        if self.chunk.is_empty() { Ok(()) } else { self.send() }
+    }
+}

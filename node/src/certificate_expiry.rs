@@ -1,0 +1,65 @@
+//! Every node announces when its certificates expire, so that any node can warn about all of them.
+
+use std::sync::{Mutex, PoisonError};
+
+use tessera_core::decide::system::doctor::CertificateExpiry;
+use tessera_core::time::UnixMillis;
+
+/// Expiry times of this node's certificates.
+#[derive(Debug)]
+pub struct Certificates(Mutex<CertificateExpiry>);
+
+impl Certificates {
+    pub(crate) const fn new(expiry: CertificateExpiry) -> Self {
+        Self(Mutex::new(expiry))
+    }
+
+    /// Updates the expiry time after the HTTPS certificate has been replaced.
+    pub fn set_https(&self, expires_at: Option<UnixMillis>) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).https = expires_at;
+    }
+
+    /// Returns the whole days until the node's or the CA's certificate expires, or 0 once one has expired.
+    pub(crate) fn days_left(&self, now: UnixMillis) -> i64 {
+        let CertificateExpiry { ca, node, .. } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let seconds = ca.min(node).map_or(0, |end| end.seconds().saturating_sub(now.seconds()));
+        time::Duration::seconds(i64::try_from(seconds).unwrap_or(i64::MAX)).whole_days()
+    }
+
+    /// Returns the announcement to other nodes: `certificates=<CA>/<node>/<HTTPS>`, in seconds since 1970 or empty.
+    pub(crate) fn announcement(&self) -> String {
+        let CertificateExpiry { ca, node, https } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let seconds = |end: Option<UnixMillis>| end.map(|end| end.seconds().to_string()).unwrap_or_default();
+        format!("certificates={}", [ca, node, https].map(seconds).join("/"))
+    }
+}
+
+/// Parses the certificate expiry times that a peer reports. Older versions report none.
+pub(crate) fn parse_announcement(text: &str) -> CertificateExpiry {
+    let word = text.split_whitespace().find_map(|word| word.strip_prefix("certificates="));
+    let mut times = word.unwrap_or_default().split('/');
+    let mut next = || times.next()?.parse().ok().map(UnixMillis::from_seconds);
+    CertificateExpiry { ca: next(), node: next(), https: next() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn days_left_count_down_to_the_first_expiry() {
+        let day = |days: u64| UnixMillis::from_seconds(days * 86_400);
+        let expiry = CertificateExpiry { ca: Some(day(90)), node: Some(day(40)), https: None };
+        assert_eq!([0, 11, 41].map(|now| Certificates::new(expiry).days_left(day(now))), [40, 29, 0]);
+    }
+
+    #[test]
+    fn announcement_round_trips() {
+        let at = |seconds| Some(UnixMillis::from_seconds(seconds));
+        let plain = CertificateExpiry { ca: at(30), node: at(20), https: None };
+        assert_eq!(Certificates::new(plain).announcement(), "certificates=30/20/");
+        assert_eq!(parse_announcement("keys=1:ab certificates=30/20/ clock=0"), plain);
+        assert_eq!(parse_announcement("certificates=30/20/10"), CertificateExpiry { https: at(10), ..plain });
+        assert_eq!(parse_announcement("keys=1:ab clock=0"), CertificateExpiry::default());
+    }
+}

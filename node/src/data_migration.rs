@@ -1,0 +1,144 @@
+//! Migrates data stored by earlier versions (`tessera_core::decide::cluster::upgrade`).
+//!
+//! The leader does this once, when all nodes run this version. The audit log records the result for each token.
+
+use std::time::Duration;
+
+use tessera_core::audit::search::{Column, Condition, Pattern, Query};
+use tessera_core::configuration::Configuration;
+use tessera_core::context::UPGRADES_LEVEL;
+use tessera_core::decide::cluster::upgrade;
+use tessera_core::decide::cluster::upgrade::{
+    CompleteMigration, FixTokenRealms, RIGHTS, RealmEvidence, RealmFixCounts, ReportLostRights, SealUrls,
+    TOKEN_REALMS, URL_PASSWORDS,
+};
+use tessera_core::decide::rights::lost_access_warnings;
+use tokio::task::{JoinError, spawn_blocking};
+
+use crate::audit::SearchError;
+use crate::node::Node;
+use crate::run::RunError;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(30);
+/// Tokens in one transaction.
+const BATCH_SIZE: usize = 64;
+/// Audit rows read per batch.
+const READ_BATCH_ROWS: usize = 1024;
+
+/// A migration failed and will be retried.
+#[derive(Debug, thiserror::Error)]
+enum MigrationError {
+    #[error(transparent)]
+    Run(#[from] RunError),
+    #[error(transparent)]
+    Search(#[from] SearchError),
+    #[error("{0}")]
+    Refused(#[from] tessera_core::decision::Refusal),
+    #[error("the search for tokens in several realms failed: {0}")]
+    Scan(#[from] JoinError),
+    #[error("this node is no longer the leader")]
+    NotLeader,
+}
+
+/// Runs pending migrations, and returns when none are left.
+pub(crate) async fn upgrade(node: Node) {
+    let mut warned = false;
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        let state = node.store().view();
+        let done = |name| upgrade::is_done(&*state, name);
+        if upgrade::ALL.into_iter().all(done) {
+            return;
+        }
+        // This node already enforces the new permissions, regardless of the other nodes' versions.
+        if !warned && !done(RIGHTS) && node.readiness().is_ok() {
+            for sentence in lost_access_warnings(&Configuration::load(&*state).policies) {
+                tracing::warn!("{sentence}");
+            }
+            warned = true;
+        }
+        if !node.is_leader() || state.format_level() < UPGRADES_LEVEL {
+            continue;
+        }
+        if let Err(error) = migrate(&node).await {
+            tracing::warn!(%error, "failed to migrate stored data, will retry");
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+    }
+}
+
+async fn migrate(node: &Node) -> Result<(), MigrationError> {
+    node.run_internal("upgrade", ReportLostRights).await??;
+    let is_due = |name| !upgrade::is_done(&*node.store().view(), name);
+    if is_due(URL_PASSWORDS) {
+        seal_urls(node).await?;
+    }
+    if is_due(TOKEN_REALMS) {
+        fix_token_realms(node).await?;
+    }
+    Ok(())
+}
+
+async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
+    let state = node.store().barrier().await.map_err(RunError::from)?;
+    let mut sealed = 0;
+    for keys in upgrade::records_with_urls(&*state).chunks(BATCH_SIZE) {
+        sealed += node.run_internal("upgrade", SealUrls { keys: keys.to_vec() }).await??;
+    }
+    node.run_internal("upgrade", CompleteMigration { name: URL_PASSWORDS }).await??;
+    if sealed > 0 {
+        tracing::info!(sealed, "encrypted the passwords in token and policy URLs");
+    }
+    Ok(())
+}
+
+async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
+    let state = node.store().barrier().await.map_err(RunError::from)?;
+    let found = spawn_blocking(move || upgrade::multi_realm_tokens(&*state)).await?;
+    let mut counts = RealmFixCounts::default();
+    if !found.is_empty() {
+        let evidence = collect_evidence(node, RealmEvidence::for_tokens(found)).await?;
+        for tokens in evidence.tokens().chunks(BATCH_SIZE) {
+            if !node.is_leader() {
+                return Err(MigrationError::NotLeader);
+            }
+            let batch = node.run_internal("upgrade", FixTokenRealms { tokens: tokens.to_vec() }).await??;
+            counts.moved += batch.moved;
+            counts.ambiguous += batch.ambiguous;
+        }
+    }
+    node.run_internal("upgrade", CompleteMigration { name: TOKEN_REALMS }).await??;
+    if counts != RealmFixCounts::default() {
+        tracing::warn!(
+            moved = counts.moved,
+            doubtful = counts.ambiguous,
+            "tokens were in realms they do not belong to; `tessera audit search --action upgrade` lists them"
+        );
+    }
+    Ok(())
+}
+
+/// Reads the audit rows that show which realm each token belongs to, oldest first.
+async fn collect_evidence(node: &Node, mut evidence: RealmEvidence) -> Result<RealmEvidence, MigrationError> {
+    let audit_log = node.audit_log().await?;
+    let condition = |column, texts: &[&str]| Condition {
+        column,
+        any_of: texts.iter().map(|text| Pattern::like(text)).collect(),
+    };
+    let mut numbers = Vec::new();
+    for filter in [
+        condition(Column::Action, &upgrade::REALM_ACTIONS),
+        condition(Column::ActionDetail, &upgrade::ASSIGNING_LOGIN_PATTERNS),
+    ] {
+        let query = Query { conditions: vec![filter], ..Query::default() };
+        numbers.extend(audit_log.search(query).await?.numbers);
+    }
+    numbers.sort_unstable();
+    for batch in numbers.chunks(READ_BATCH_ROWS) {
+        for found in audit_log.rows(batch.to_vec()).await? {
+            evidence.add_row(&found.row);
+        }
+    }
+    Ok(evidence)
+}

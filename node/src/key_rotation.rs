@@ -1,0 +1,290 @@
+//! Cluster key rotation: tracks which nodes have which keys, and re-encrypts secrets with the current key.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_core::decide::cluster::key_rotation::{ClusterKeyUsage, Reseal, current_key, stale_records};
+use tessera_core::record::Key;
+use tessera_core::secret::KeyId;
+use tessera_core::txn::Revision;
+use tessera_raft::cluster::State;
+use tokio::task::spawn_blocking;
+
+use crate::disk_and_clock::NodeHealth;
+use crate::keyring::parse_announcement;
+use crate::keys::{self, KeyCheck, hex};
+use crate::node::{Fatal, Node};
+
+/// How often the key file is read again.
+const KEY_FILE_INTERVAL: Duration = Duration::from_secs(2);
+/// Number of reloads between checks of whether keys removed from the file are still needed.
+const RECHECK_ROUNDS: u32 = 15;
+/// How often the replicated key check is compared with the keys.
+const KEY_CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// How often the leader checks for secrets to re-encrypt.
+const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
+/// Retry delay after a pass that could not re-encrypt every secret.
+const RESEAL_RETRY: Duration = Duration::from_secs(30);
+/// Records re-encrypted per transaction, which keeps it to a few tens of kilobytes.
+const BATCH_SIZE: usize = 64;
+/// Limit on records collected per scan of the state.
+const SCAN_LIMIT: usize = 4096;
+
+/// The keys of a cluster, as one node sees them.
+#[derive(Clone, Debug)]
+pub struct KeyStatus {
+    /// The key that encrypts new secrets; `None` until the cluster is bootstrapped.
+    pub current: Option<KeyId>,
+    /// Number of secrets and PIN hashes per key.
+    pub usage: ClusterKeyUsage,
+    /// The keys and check values that each member announces; `None` for unreachable members.
+    pub nodes: BTreeMap<u64, Option<Vec<(KeyId, String)>>>,
+}
+
+impl KeyStatus {
+    /// Returns the number of secrets that are not encrypted with the current key.
+    #[must_use]
+    pub fn stale_count(&self) -> u64 {
+        self.usage.sealed.iter().filter(|(id, _)| Some(**id) != self.current).map(|(_, count)| count).sum()
+    }
+}
+
+impl Node {
+    /// Reports how each key is used and which nodes have it. Scans all records.
+    pub async fn key_status(&self) -> KeyStatus {
+        let state = self.store().view();
+        let usage_scan =
+            spawn_blocking(move || (current_key(&*state).map(|(id, _)| id), ClusterKeyUsage::of(&*state)));
+        let (nodes, usage_scan) = (self.store().cluster_status().await, usage_scan.await);
+        let (current, found) = usage_scan.unwrap_or_default();
+        let announced_keys = |node: tessera_raft::cluster::NodeStatus| {
+            (node.id, node.reachable.then(|| parse_announcement(&node.announcement)))
+        };
+        KeyStatus { current, usage: found, nodes: nodes.into_iter().map(announced_keys).collect() }
+    }
+
+    /// Returns this node's highest key ID.
+    #[must_use]
+    pub fn newest_key(&self) -> KeyId {
+        let ring = self.keyring();
+        ring.check_values().map(|(id, _)| id).max().unwrap_or(KeyId(0))
+    }
+
+    /// Checks that every member has the same key for `id` as this node. The error lists those that do not.
+    pub async fn check_key_on_all_nodes(&self, id: KeyId) -> Result<(), String> {
+        let Some(own) = self.keyring().check_value(id).map(|check| hex(&check)) else {
+            return Err(format!(
+                "this node does not hold key {}: add it to the key file of every node first",
+                id.0
+            ));
+        };
+        let (mut missing, mut different, mut unreachable) = (Vec::new(), Vec::new(), Vec::new());
+        for node in self.store().cluster_status().await {
+            let peer_keys = parse_announcement(&node.announcement);
+            match peer_keys.iter().find(|(peer_keys, _)| *peer_keys == id) {
+                _ if !node.reachable => unreachable.push(node.id),
+                None => missing.push(node.id),
+                Some((_, check)) if *check != own => different.push(node.id),
+                Some(_) => {}
+            }
+        }
+        let mut problems = Vec::new();
+        for (nodes, problem) in [
+            (missing, "it is missing on"),
+            (different, "a different key has this id on"),
+            (unreachable, "there is no response from"),
+        ] {
+            if !nodes.is_empty() {
+                problems.push(format!("{problem} {}", format_nodes(&nodes)));
+            }
+        }
+        if problems.is_empty() {
+            return Ok(());
+        }
+        Err(format!(
+            "key {} cannot be made current: {}; every node needs the same key file, and reloads it automatically",
+            id.0,
+            problems.join(", ")
+        ))
+    }
+}
+
+fn format_nodes(nodes: &[u64]) -> String {
+    let numbers: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+    format!("{} {}", if nodes.len() == 1 { "node" } else { "nodes" }, numbers.join(", "))
+}
+
+/// Stops the node if its keys do not match the cluster's. This is detected once the node has caught up, or when
+/// another key becomes current.
+pub(crate) async fn watch_keys(node: Node) {
+    let (mut checked, mut complete) = (None, false);
+    loop {
+        let state = node.store().view();
+        let found = current_key(&*state);
+        if checked != found {
+            match keys::check(&*state, &node.keyring()) {
+                KeyCheck::Mismatch => {
+                    tracing::error!("{}", Fatal::WrongKeys);
+                    return node.fail(Fatal::WrongKeys);
+                }
+                KeyCheck::Match | KeyCheck::Unknown => checked = found,
+            }
+        }
+        if !complete && checked.is_some() {
+            // Fails while there is no leader, and is retried in the next round.
+            if let Some(missing) = missing_keys(&node).await {
+                if !missing.is_empty() {
+                    tracing::error!(keys = ?missing, "{}", Fatal::MissingKeys);
+                    return node.fail(Fatal::MissingKeys);
+                }
+                complete = true;
+            }
+        }
+        tokio::time::sleep(KEY_CHECK_INTERVAL).await;
+    }
+}
+
+/// Returns the keys that the cluster needs but this node lacks, or `None` if the cluster is unavailable.
+async fn missing_keys(node: &Node) -> Option<Vec<KeyId>> {
+    let state = node.store().barrier().await.ok()?;
+    let ring = node.keyring();
+    let needed = spawn_blocking(move || ClusterKeyUsage::of(&*state).required_keys().collect::<Vec<_>>())
+        .await
+        .ok()?;
+    Some(needed.into_iter().filter(|id| ring.check_value(*id).is_none()).collect())
+}
+
+/// Periodically reloads the key file and announces this node's keys to the other nodes.
+pub(crate) async fn watch_key_file(node: Node) {
+    let path = node.config().cluster.key_file.clone();
+    let mut last_problem = String::new();
+    let mut missing_ids: Vec<KeyId> = Vec::new();
+    let mut rounds = 0_u32;
+    loop {
+        let health = NodeHealth::measure(node.store()).announcement();
+        let certificates = node.certificates().announcement();
+        node.store().set_announcement(format!("{} {health} {certificates}", node.keys().announcement()));
+        tokio::time::sleep(KEY_FILE_INTERVAL).await;
+        let reading = (node.clone(), path.clone());
+        let read = spawn_blocking(move || reading.0.keys().reload(&reading.1)).await;
+        let problem = match read {
+            Ok(Ok(read)) => {
+                if !read.added.is_empty() {
+                    tracing::info!(keys = ?read.added, "the key file has new keys");
+                }
+                rounds = rounds.wrapping_add(1);
+                if read.removed != missing_ids
+                    || (!missing_ids.is_empty() && rounds.is_multiple_of(RECHECK_ROUNDS))
+                {
+                    missing_ids = drop_unneeded(&node, read.removed).await;
+                }
+                let text = "ignoring a key in the key file that differs from the loaded key with the same id";
+                if read.has_changed_key { text.to_owned() } else { String::new() }
+            }
+            Ok(Err(error)) => error.to_string(),
+            Err(error) => error.to_string(),
+        };
+        if !problem.is_empty() && problem != last_problem {
+            tracing::error!(error = %problem, "failed to reload the cluster key file, keeping the keys in memory");
+        }
+        last_problem = problem;
+    }
+}
+
+/// Drops removed keys that are no longer needed. Returns the others, which stay in memory.
+async fn drop_unneeded(node: &Node, removed: Vec<KeyId>) -> Vec<KeyId> {
+    // Without a barrier, a committed record that still needs the key could be missed.
+    let Ok(state) = node.store().barrier().await else { return Vec::new() };
+    let needed = spawn_blocking(move || {
+        let mut needed: Vec<KeyId> = ClusterKeyUsage::of(&*state).required_keys().collect();
+        needed.extend(current_key(&*state).map(|(id, _)| id));
+        needed
+    });
+    let Ok(needed) = needed.await else { return Vec::new() };
+    let (needed, unneeded): (Vec<_>, Vec<_>) = removed.into_iter().partition(|id| needed.contains(id));
+    if !unneeded.is_empty() {
+        tracing::info!(keys = ?unneeded, "unused keys were removed from the key file");
+        node.keys().forget(&unneeded);
+    }
+    if !needed.is_empty() {
+        tracing::error!(
+            keys = ?needed,
+            "keys that are still needed are missing from the key file: restore them, or the node cannot restart"
+        );
+    }
+    needed
+}
+
+/// On the leader, re-encrypts secrets that use an old key. Progress is derived from the state alone, so a new leader
+/// resumes where the previous one stopped.
+pub(crate) async fn reseal(node: Node) {
+    let mut done_revision: Option<Revision> = None;
+    loop {
+        tokio::time::sleep(RESEAL_INTERVAL).await;
+        if !node.is_leader() {
+            continue;
+        }
+        let Some((current, revision)) = current_key(&*node.store().view()) else { continue };
+        if done_revision == Some(revision) {
+            continue;
+        }
+        match reseal_pass(&node, current).await {
+            Some(0) => done_revision = Some(revision),
+            Some(left) => {
+                tracing::warn!(
+                    secrets = left,
+                    "failed to re-encrypt some secrets that use an old cluster key"
+                );
+                tokio::time::sleep(RESEAL_RETRY).await;
+            }
+            // Leadership was lost or the cluster is unavailable. Retry in the next round.
+            None => {}
+        }
+    }
+}
+
+/// Makes one pass over all records. Returns the number of unreadable secrets, or `None` if interrupted.
+async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
+    let (mut after, mut done, mut unreadable): (Option<Key>, u64, u64) = (None, 0, 0);
+    loop {
+        let state = node.store().view();
+        let found = find_stale(state, after.clone(), current).await?;
+        let Some(last) = found.last().cloned() else { break };
+        for batch in found.chunks(BATCH_SIZE) {
+            if !node.is_leader() {
+                return None;
+            }
+            let started = tokio::time::Instant::now();
+            match node.run_internal("reseal", Reseal { keys: batch.to_vec() }).await {
+                Ok(Ok(batch)) => {
+                    done += batch.done;
+                    unreadable += batch.unreadable;
+                }
+                Ok(Err(error)) => {
+                    tracing::warn!(error = %error, "failed to re-encrypt secrets");
+                    return None;
+                }
+                Err(error) => {
+                    tracing::debug!(error = %error, "failed to re-encrypt secrets");
+                    return None;
+                }
+            }
+            // Throttle to leave at least half of the time for logins.
+            tokio::time::sleep(started.elapsed()).await;
+        }
+        after = Some(last);
+    }
+    if done > 0 && unreadable == 0 {
+        tracing::info!(
+            secrets = done,
+            key = current.0,
+            "finished re-encrypting secrets with the current cluster key"
+        );
+    }
+    Some(unreadable)
+}
+
+async fn find_stale(state: Arc<State>, after: Option<Key>, current: KeyId) -> Option<Vec<Key>> {
+    spawn_blocking(move || stale_records(&*state, after.as_ref(), current, SCAN_LIMIT)).await.ok()
+}

@@ -1,0 +1,285 @@
+//! Node readiness: contact with a quorum, a working disk and an up-to-date state.
+//!
+//! openraft's metrics are not sufficient. They freeze while its core waits for the disk, and a follower's metrics do
+//! not show whether the leader has a quorum. Readiness is therefore measured in the transport and the log.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::config::StoreConfig;
+use crate::mutex::locked;
+use crate::raft_metrics::ServerMetrics;
+use crate::round_trip::{self, RoundTrip};
+use crate::state_machine::PublishedState;
+use crate::type_config::{Membership, NodeId};
+use crate::wal::{DiskActivity, WalMetrics, latency_allowance};
+
+/// Tracks whether this node can serve requests.
+#[derive(Debug)]
+pub(crate) struct Health {
+    node: NodeId,
+    /// The configured minimum election timeout.
+    election_timeout: Duration,
+    /// Half the commit timeout, because a login may have to wait for two writes or two applies.
+    stall_limit: Duration,
+    wal: Arc<WalMetrics>,
+    published: Arc<PublishedState>,
+    /// Set after Raft starts, because the transport must be created first.
+    metrics: OnceLock<watch::Receiver<ServerMetrics>>,
+    observations: Mutex<Observations>,
+}
+
+#[derive(Debug, Default)]
+struct Observations {
+    /// Members that have acknowledged this node as leader, with a vote or a response.
+    contacts: BTreeMap<NodeId, Contact>,
+    /// Measured and reported by the leader.
+    round_trip_to_leader: Duration,
+    /// The last quorum acknowledgement reported by a leader.
+    leader_quorum_ack: Option<Instant>,
+    progress: ApplyProgress,
+}
+
+/// The leader's most recent contact with a member.
+#[derive(Debug)]
+struct Contact {
+    at: Instant,
+    round_trip: RoundTrip,
+    /// How long the member's last write took.
+    sync_time: Duration,
+}
+
+impl Observations {
+    fn touch(&mut self, member: NodeId) -> &mut Contact {
+        self.progress.is_keeping_up = true;
+        let at = Instant::now();
+        let new = || Contact { at, round_trip: RoundTrip::default(), sync_time: Duration::ZERO };
+        let contact = self.contacts.entry(member).or_insert_with(new);
+        contact.at = at;
+        contact
+    }
+}
+
+/// Tracks whether the state machine keeps up with the leader's commit index.
+#[derive(Debug, Default)]
+struct ApplyProgress {
+    /// The next commit index to reach, and when the leader announced it.
+    target: Option<(u64, Instant)>,
+    /// Whether the previous target was reached in time. False at startup.
+    is_keeping_up: bool,
+}
+
+impl ApplyProgress {
+    fn record_commit(&mut self, committed: u64, applied: Option<u64>, limit: Duration) {
+        if let Some((target, since)) = self.target {
+            if applied < Some(target) {
+                return;
+            }
+            self.is_keeping_up = since.elapsed() < limit;
+        }
+        self.target = Some((committed, Instant::now()));
+    }
+
+    fn is_behind(&self, applied: Option<u64>, limit: Duration) -> bool {
+        self.target.is_some_and(|(goal, since)| {
+            applied < Some(goal) && (!self.is_keeping_up || since.elapsed() >= limit)
+        })
+    }
+}
+
+/// Returns the lowest value that a majority of every config stays within, or `None` if too few voters have a value.
+fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duration>) -> Option<Duration> {
+    let mut bound = None;
+    for voters in members.get_joint_config() {
+        let mut values: Vec<Duration> = voters.iter().filter_map(|voter| value(*voter)).collect();
+        values.sort_unstable();
+        bound = bound.max(Some(*values.get(voters.len() / 2)?));
+    }
+    bound
+}
+
+impl Health {
+    pub(crate) fn new(config: &StoreConfig, wal: Arc<WalMetrics>, published: Arc<PublishedState>) -> Self {
+        Self {
+            node: config.node_id,
+            election_timeout: Duration::from_millis(config.timing.election_max_ms),
+            stall_limit: config.commit_timeout / 2,
+            wal,
+            published,
+            metrics: OnceLock::new(),
+            observations: Mutex::default(),
+        }
+    }
+
+    /// Starts tracking this node's role and the membership.
+    pub(crate) fn watch_metrics(&self, metrics: watch::Receiver<ServerMetrics>) {
+        // Called only once per node.
+        let _ = self.metrics.set(metrics);
+    }
+
+    /// Records that a member voted for this node.
+    pub(crate) fn record_vote_from(&self, member: NodeId) {
+        locked(&self.observations).touch(member);
+    }
+
+    /// Records a follower's response and the duration of its last log write.
+    pub(crate) fn record_response(&self, member: NodeId, round_trip: Duration, sync: Duration) {
+        let mut state = locked(&self.observations);
+        let contact = state.touch(member);
+        contact.round_trip.add(round_trip);
+        contact.sync_time = sync;
+    }
+
+    /// Returns the round trip to `member`, or zero if it has not been measured.
+    pub(crate) fn round_trip_to(&self, member: NodeId) -> Duration {
+        locked(&self.observations)
+            .contacts
+            .get(&member)
+            .map_or(Duration::ZERO, |contact| contact.round_trip.get())
+    }
+
+    pub(crate) fn set_round_trip_to_leader(&self, round_trip: Duration) {
+        locked(&self.observations).round_trip_to_leader = round_trip;
+    }
+
+    /// Returns how long this node waits without leader contact before it grants a pre-vote.
+    pub(crate) fn election_timeout(&self) -> Duration {
+        round_trip::election_timeout(self.election_timeout, locked(&self.observations).round_trip_to_leader)
+    }
+
+    /// Returns the time after which a quorum of this leader's followers would grant a pre-vote.
+    pub(crate) fn followers_election_timeout(&self) -> Duration {
+        let round_trip = self.quorum_bound(|contact| contact.round_trip.get());
+        round_trip::election_timeout(self.election_timeout, round_trip.unwrap_or_default())
+    }
+
+    /// Returns the interval between pipelined entries, or `None` if each entry must wait for the previous commit.
+    pub(crate) fn entry_interval(&self) -> Option<Duration> {
+        let round_trip = self.quorum_bound(|contact| contact.round_trip.get())?;
+        round_trip::entry_interval(round_trip, || {
+            self.quorum_bound(|contact| contact.sync_time)
+                .unwrap_or_default()
+                .max(self.disk().last_write_duration())
+        })
+    }
+
+    pub(crate) fn disk(&self) -> &DiskActivity {
+        &self.wal.activity
+    }
+
+    /// Records a request from the leader, whose last quorum acknowledgement was `age` ago.
+    pub(crate) fn record_leader_request(&self, age: Duration, committed: Option<u64>) {
+        let applied = self.published.applied_index();
+        let mut state = locked(&self.observations);
+        state.leader_quorum_ack = state.leader_quorum_ack.max(Instant::now().checked_sub(age));
+        if let Some(committed) = committed {
+            state.progress.record_commit(committed, applied, self.stall_limit);
+        }
+    }
+
+    /// Returns the lowest value of `measure` that a quorum stays within, or `None` if no quorum has responded.
+    fn quorum_bound(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
+        let members = self.metrics.get()?.borrow().membership_config.clone();
+        let state = locked(&self.observations);
+        majority_bound(members.membership(), |voter| {
+            if voter == self.node { Some(Duration::ZERO) } else { state.contacts.get(&voter).map(&measure) }
+        })
+    }
+
+    /// Returns the time since a quorum last acknowledged this node as leader, minus an allowance for slow disks.
+    pub(crate) fn time_since_quorum_ack(&self) -> Duration {
+        let (now, own) = (Instant::now(), self.disk().allowance());
+        // The callers' limits already include the allowance for the local disk.
+        let disk_allowance = |contact: &Contact| latency_allowance(contact.sync_time).saturating_sub(own);
+        self.quorum_bound(|contact| (now - contact.at).saturating_sub(disk_allowance(contact)))
+            .unwrap_or(Duration::MAX)
+    }
+
+    pub(crate) fn is_leader(&self) -> bool {
+        self.metrics.get().is_some_and(|metrics| metrics.borrow().state.is_leader())
+    }
+
+    /// Returns true if this node is the leader and no other node can have been elected yet.
+    pub(crate) fn may_propose(&self) -> bool {
+        self.is_leader()
+            && self.time_since_quorum_ack() <= self.followers_election_timeout() + self.disk().allowance()
+    }
+
+    /// Returns true if this node is the leader but its last quorum acknowledgement has timed out.
+    pub(crate) fn has_lost_quorum(&self) -> bool {
+        self.is_leader() && self.time_since_quorum_ack() > self.quorum_timeout()
+    }
+
+    /// Returns true if a quorum has recently acknowledged the leader, local or remote.
+    pub(crate) fn has_quorum(&self) -> bool {
+        let reported = locked(&self.observations).leader_quorum_ack.map_or(Duration::MAX, |at| at.elapsed());
+        reported.min(self.time_since_quorum_ack()) <= self.quorum_timeout()
+    }
+
+    /// Returns how long this node may go without quorum contact before it is considered partitioned.
+    pub(crate) fn quorum_timeout(&self) -> Duration {
+        let timeout =
+            if self.is_leader() { self.followers_election_timeout() } else { self.election_timeout() };
+        timeout * 2 + self.disk().allowance()
+    }
+
+    /// Returns true if a log write has been in progress for too long.
+    pub(crate) fn is_stalled(&self) -> bool {
+        self.wal.activity.current_write_duration() >= self.stall_limit
+    }
+
+    /// Returns true if the state machine lags too far to serve a login in time.
+    pub(crate) fn is_behind(&self) -> bool {
+        let applied = self.published.applied_index();
+        locked(&self.observations).progress.is_behind(applied, self.stall_limit)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::advance;
+
+    use super::*;
+
+    const LIMIT: Duration = Duration::from_secs(2);
+
+    #[test]
+    fn majority_bound_is_set_by_slowest_required_voter() {
+        // Node N last responded N seconds ago. Nodes above 5 never responded.
+        let age = |voter| (voter <= 5).then(|| Duration::from_secs(voter));
+        let table: [(&[&[NodeId]], _); 7] = [
+            (&[&[1]], Some(1)),
+            (&[&[1, 2, 3]], Some(2)),
+            (&[&[1, 2, 3, 4]], Some(3)),
+            (&[&[1, 5, 6]], Some(5)),
+            (&[&[1, 6, 7]], None),
+            (&[&[1, 2, 3], &[1, 4, 5]], Some(4)),
+            (&[], None),
+        ];
+        for (configs, seconds) in table {
+            let voters = configs.iter().map(|ids| ids.iter().copied().collect()).collect();
+            let expected = seconds.map(Duration::from_secs);
+            assert_eq!(majority_bound(&Membership::new(voters, None), age), expected, "{configs:?}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn node_is_behind_until_it_applies_a_commit_in_time() {
+        let mut progress = ApplyProgress::default();
+        progress.record_commit(100, Some(10), LIMIT);
+        assert!(progress.is_behind(Some(99), LIMIT), "the node has just started");
+        advance(LIMIT).await;
+        progress.record_commit(200, Some(100), LIMIT);
+        assert!(progress.is_behind(Some(199), LIMIT), "the previous target took too long");
+        progress.record_commit(201, Some(200), LIMIT);
+        assert!(!progress.is_behind(Some(200), LIMIT), "brief lag is normal");
+        advance(LIMIT).await;
+        progress.record_commit(300, Some(200), LIMIT);
+        assert!(progress.is_behind(Some(200), LIMIT));
+        assert!(!progress.is_behind(Some(201), LIMIT));
+    }
+}

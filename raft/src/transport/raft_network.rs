@@ -1,0 +1,265 @@
+//! Implements openraft's network traits on top of [`Peers`].
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use openraft::error::{
+    Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable,
+};
+use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+};
+use openraft::{AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, Snapshot, StorageIOError};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::Status;
+
+use super::client::{PeerChannels, Peers, VoteTransport as _};
+use super::pipeline::{Ack, Pipeline, SentRequest};
+use super::{SNAPSHOT_FRAME, protobuf, required};
+use crate::disk::is_fd_exhaustion;
+use crate::log_store::LogReader;
+use crate::proto;
+use crate::type_config::{Entry, Member, NodeId, TypeConfig, Vote};
+
+/// Backoff for unreachable peers.
+const BACKOFF_MIN: Duration = Duration::from_millis(50);
+const BACKOFF_MAX: Duration = Duration::from_secs(1);
+/// Delay while an entry is withheld, because openraft would otherwise retry in a busy loop.
+const WITHHOLD_DELAY: Duration = Duration::from_millis(10);
+/// How long openraft waits for an `AppendEntries` response before retrying.
+pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
+
+type AppendReply = AppendEntriesResponse<NodeId>;
+type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, Member, E>;
+
+/// Creates openraft's per-peer connections.
+#[derive(Clone)]
+pub(crate) struct Network {
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) log: LogReader,
+}
+
+impl RaftNetworkFactory<TypeConfig> for Network {
+    type Network = Connection;
+
+    async fn new_client(&mut self, target: NodeId, node: &Member) -> Connection {
+        let channels = self.peers.channels(target, &node.raft_addr);
+        if let Err(error) = &channels {
+            tracing::error!(node = target, address = node.raft_addr, error = %error, "invalid member address");
+        }
+        let Self { peers, log } = self.clone();
+        let (address, channels) = (node.raft_addr.clone(), channels.ok());
+        Connection { target, address, peers, log, channels, mode: SendMode::Unary }
+    }
+}
+
+/// openraft's connection to one peer.
+pub(crate) struct Connection {
+    target: NodeId,
+    address: String,
+    peers: Arc<Peers>,
+    log: LogReader,
+    /// `None` when the address is invalid.
+    channels: Option<PeerChannels>,
+    mode: SendMode,
+}
+
+/// How the next append request is sent.
+enum SendMode {
+    Unary,
+    /// The peer accepted a unary request and supports streaming. Read index connections never go past this state.
+    Accepted(SentRequest),
+    Pipelined(Pipeline),
+}
+
+impl Connection {
+    fn unreachable(&self, status: &Status) -> Unreachable {
+        self.peers.log_rejection(self.target, status);
+        Unreachable::new(status)
+    }
+
+    fn peer(&self) -> Result<PeerChannels, Unreachable> {
+        self.channels.clone().ok_or_else(|| Unreachable::new(&io::Error::other("invalid node address")))
+    }
+
+    /// Sends a request through the pipeline if possible, otherwise as a unary RPC.
+    async fn append(&mut self, rpc: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, RpcError> {
+        let (target, vote) = (self.target, rpc.vote);
+        let request = self.peers.with_metadata(target, protobuf::append_to_proto(rpc));
+        if let SendMode::Accepted(accepted) = self.mode {
+            self.mode = SendMode::Pipelined(self.peers.pipeline(target, self.peer()?.raft, vote, accepted));
+        }
+        if let SendMode::Pipelined(pipeline) = &mut self.mode {
+            match pipeline.append(request.clone(), self.peers.has_pending_commands()).await {
+                Some(Ack::All) => return Ok(AppendReply::Success),
+                Some(Ack::UpTo(last)) => return Ok(AppendReply::PartialSuccess(last.map(Into::into))),
+                None => self.mode = SendMode::Unary,
+            }
+        }
+        let (sent, mut client) = (SentRequest::now(&request), self.peer()?.raft);
+        // Entries need a long timeout on slow links. Heartbeats get a short one, so that reads do not pile up at a
+        // stuck peer.
+        let limit = if sent.has_entries { APPEND_TIMEOUT } else { self.peers.heartbeat_timeout() };
+        let reply =
+            timeout(limit, client.append(request)).await.map_err(|error| NetworkError::new(&error))?;
+        let reply = reply.map_err(|status| self.unreachable(&status))?.into_inner();
+        let result = protobuf::append_reply_from_proto(&reply).map_err(|status| self.unreachable(&status))?;
+        self.peers.observe(target, sent, &reply);
+        if result == AppendReply::Success && reply.takes_streams {
+            self.mode = SendMode::Accepted(sent);
+        }
+        Ok(result)
+    }
+}
+
+/// Truncates the request before an uncommitted membership entry in which the target is not a voter. If entries were
+/// withheld, returns the response to give openraft instead of `Success`.
+///
+/// If the entry reached only a voter that it removes, that node would have the longest log and deny votes that the
+/// others still need, yet openraft would not let it campaign (Ongaro, "Consensus: Bridging Theory and Practice",
+/// 4.2.2). The commit does not depend on the target, so it receives the entry afterwards.
+pub(crate) fn withhold_membership(
+    log: &LogReader,
+    target: NodeId,
+    rpc: &mut AppendEntriesRequest<TypeConfig>,
+) -> Option<AppendReply> {
+    let is_withheld = |entry: &Entry| match &entry.payload {
+        EntryPayload::Membership(members) => {
+            Some(entry.log_id) > rpc.leader_commit
+                && !members.voter_ids().any(|id| id == target)
+                // A later membership entry implies that this one is committed, even if a new leader does not know that
+                // yet.
+                && !log.has_membership_after(entry.log_id.index)
+        }
+        EntryPayload::Blank | EntryPayload::Normal(_) => false,
+    };
+    let first = rpc.entries.iter().position(is_withheld)?;
+    rpc.entries.truncate(first);
+    Some(AppendReply::PartialSuccess(rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id)))
+}
+
+impl RaftNetwork<TypeConfig> for Connection {
+    async fn append_entries(
+        &mut self,
+        mut rpc: AppendEntriesRequest<TypeConfig>,
+        _option: RPCOption,
+    ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
+        let partial = withhold_membership(&self.log, self.target, &mut rpc);
+        if partial.is_some() && rpc.entries.is_empty() {
+            tokio::time::sleep(WITHHOLD_DELAY).await;
+        }
+        self.peers.wait_until_resumed().await;
+        // openraft does not stop a deposed leader's replication tasks. They may read the new leader's entries, and a
+        // follower still in the old term would append those after entries that the new leader never had. `HigherVote`
+        // ends the task.
+        if let Some(higher) = self.log.higher_vote(rpc.vote) {
+            return Ok(AppendEntriesResponse::HigherVote(higher));
+        }
+        let reply = self.append(rpc).await?;
+        Ok(partial.filter(|_| reply == AppendReply::Success).unwrap_or(reply))
+    }
+
+    async fn vote(
+        &mut self,
+        rpc: VoteRequest<NodeId>,
+        _option: RPCOption,
+    ) -> Result<VoteResponse<NodeId>, RpcError> {
+        let reply = self.peers.vote(self.target, &self.address, &rpc).await;
+        Ok(reply.map_err(|status| self.unreachable(&status))?)
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot<TypeConfig>,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        _option: RPCOption,
+    ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
+        // The snapshot invalidates the pipeline's view of the peer's log.
+        self.mode = SendMode::Unary;
+        let mut client = self.peer()?.store;
+        let file = File::open(&snapshot.snapshot.path).map_err(|error| snapshot_read_error(&error))?;
+        let bytes = file.metadata().map_err(|error| snapshot_read_error(&error))?.len();
+        let start = proto::snapshot_frame::Start {
+            header: Some(self.peers.header(self.target)),
+            vote: Some(vote.into()),
+            bytes,
+        };
+        let (sender, frames) = mpsc::channel(4);
+        // A read error ends the stream early, which the receiver notices.
+        let reader = tokio::task::spawn_blocking(move || send_file(file, start, &sender));
+        let sent = tokio::select! {
+            closed = cancel => return Err(closed.into()),
+            sent = client.snapshot(ReceiverStream::new(frames)) => sent,
+        };
+        if let Ok(Err(error)) = reader.await {
+            return Err(snapshot_read_error(&error));
+        }
+        let reply = sent.map_err(|status| self.unreachable(&status))?.into_inner();
+        let vote = required(reply.vote, "vote").map_err(|status| NetworkError::new(&status))?;
+        Ok(SnapshotResponse::new(vote.into()))
+    }
+
+    fn backoff(&self) -> Backoff {
+        let doubled = |wait: &Duration| Some((*wait * 2).min(BACKOFF_MAX));
+        Backoff::new(std::iter::successors(Some(BACKOFF_MIN), doubled))
+    }
+}
+
+/// Maps a snapshot read error for openraft.
+///
+/// A storage error stops the node, which is appropriate for a failed disk. Running out of file descriptors is
+/// transient, so it is reported as `Unreachable` and retried.
+fn snapshot_read_error(error: &io::Error) -> StreamingError<TypeConfig, Fatal<NodeId>> {
+    if is_fd_exhaustion(error) {
+        tracing::warn!(%error, "failed to open the snapshot for transfer; retrying");
+        return Unreachable::new(error).into();
+    }
+    let cause = StorageIOError::new(ErrorSubject::Snapshot(None), ErrorVerb::Read, AnyError::new(error));
+    openraft::StorageError::from(cause).into()
+}
+
+/// Streams a file in frames. Returns `Ok` if the receiver is dropped.
+fn send_file(
+    mut file: File,
+    start: proto::snapshot_frame::Start,
+    sender: &mpsc::Sender<proto::SnapshotFrame>,
+) -> io::Result<()> {
+    use proto::snapshot_frame::Frame;
+    let mut frame = Frame::Start(start);
+    while sender.blocking_send(proto::SnapshotFrame { frame: Some(frame) }).is_ok() {
+        let mut data = Vec::with_capacity(SNAPSHOT_FRAME);
+        let limit = u64::try_from(SNAPSHOT_FRAME).unwrap_or(u64::MAX);
+        if (&mut file).take(limit).read_to_end(&mut data)? == 0 {
+            break;
+        }
+        frame = Frame::Data(Bytes::from(data));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::io::Errno;
+
+    use super::*;
+
+    #[test]
+    fn snapshot_read_error_is_fatal_except_fd_exhaustion() {
+        for transient in [Errno::MFILE, Errno::NFILE] {
+            assert!(
+                matches!(snapshot_read_error(&transient.into()), StreamingError::Unreachable(_)),
+                "{transient}"
+            );
+        }
+        for fatal in [Errno::IO, Errno::NOENT, Errno::ACCESS] {
+            assert!(matches!(snapshot_read_error(&fatal.into()), StreamingError::StorageError(_)), "{fatal}");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! The audit log's hash chain in a running cluster: tamper detection, retention and repair.
+
+use std::{path::Path, time::Duration};
+
+use tessera_core::{
+    record::{HistoryAnchorV1, Key, Record},
+    time::UnixMillis,
+    txn::Txn,
+};
+use tessera_raft::{
+    cluster::{ChainError, HistoryHead, Store},
+    history::chain,
+};
+
+use crate::support::{TestCluster, assert_committed, commit_each, set, short_log, wait_until};
+
+/// Size of a row's hash and length. A block starts with a `u16` part count, followed by the rows.
+const ROW_HEADER_LEN: usize = 36;
+
+/// Opens the history of a stopped node as an attacker would, and passes every block to `change`.
+fn tamper(data_dir: &Path, mut change: impl FnMut(u64, &mut Vec<u8>)) {
+    let deadline = std::time::Instant::now() + crate::support::TEST_TIMEOUT;
+    let database = loop {
+        match sled::open(data_dir.join("history")) {
+            Ok(database) => break database,
+            // The stopped node may briefly still hold the lock.
+            Err(error) => assert!(std::time::Instant::now() < deadline, "{error}"),
+        }
+        std::thread::park_timeout(Duration::from_millis(20));
+    };
+    let rows = database.open_tree("rows").unwrap();
+    for entry in rows.iter() {
+        let (key, value) = entry.unwrap();
+        let first = u64::from_be_bytes(key[..8].try_into().unwrap());
+        let mut value = value.to_vec();
+        change(first, &mut value);
+        rows.insert(key, value).unwrap();
+    }
+    database.flush().unwrap();
+}
+
+/// Calls `change` with each row's number and its start and end offsets in the block.
+fn each_row(first: u64, block: &mut [u8], mut change: impl FnMut(u64, &mut [u8], usize, usize)) {
+    let (mut at, mut number) = (2, first);
+    while at < block.len() {
+        let length = u32::from_be_bytes(block[at + 32..at + ROW_HEADER_LEN].try_into().unwrap());
+        let end = at + ROW_HEADER_LEN + usize::try_from(length).unwrap();
+        change(number, block, at, end);
+        (at, number) = (end, number + 1);
+    }
+}
+
+async fn cluster_with_rows(count: u64) -> TestCluster {
+    let nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
+    commit_each(&nodes.get(1), "t", 1..=count).await;
+    nodes.converged_state().await;
+    for store in nodes.all() {
+        let check = store.verify_history(1, 1000).await.unwrap();
+        assert_eq!((check.error, check.verified), (None, store.view().history()));
+        assert!(check.is_complete());
+    }
+    nodes
+}
+
+async fn chain_error(store: &Store) -> Option<ChainError> {
+    store.verify_history(1, 1000).await.unwrap().error
+}
+
+#[tokio::test]
+async fn modified_row_is_reported() {
+    let mut nodes = cluster_with_rows(30).await;
+    let victim = nodes.kill_follower().await;
+    tamper(&nodes.data_dir(victim), |first, block| {
+        each_row(first, block, |number, bytes, _, end| {
+            if number == 17 {
+                bytes[end - 1] ^= 1;
+            }
+        });
+    });
+    let store = nodes.start(victim).await;
+    assert_eq!(chain_error(&store).await, Some(ChainError::Modified(17)));
+    let other = nodes.get(nodes.leader().await);
+    assert_eq!(chain_error(&other).await, None);
+    // The documented remedy: without its history the node fetches all rows again.
+    nodes.kill(victim).await;
+    let history = nodes.data_dir(victim).join("history");
+    std::fs::rename(&history, history.with_file_name("history.bad")).unwrap();
+    let store = nodes.start(victim).await;
+    wait_until("the rows are fetched from the others", || store.history().status().contiguous == 30).await;
+    assert_eq!(chain_error(&store).await, None);
+}
+
+#[tokio::test]
+async fn rewritten_chain_mismatches_replicated_head() {
+    let mut nodes = cluster_with_rows(30).await;
+    let victim = nodes.any_follower().await;
+    nodes.get(victim).snapshot().await.unwrap();
+    wait_until("the snapshot covers all rows", || nodes.get(victim).status().snapshot_index >= 30).await;
+    let genuine = nodes.get(victim).history().hash(10).unwrap().unwrap();
+    nodes.kill(victim).await;
+    let mut previous = [0; 32];
+    tamper(&nodes.data_dir(victim), |first, block| {
+        each_row(first, block, |number, bytes, at, end| {
+            if number == 17 {
+                bytes[end - 1] ^= 1;
+            }
+            previous = chain(&previous, number, &bytes[at + ROW_HEADER_LEN..end]);
+            bytes[at..at + 32].copy_from_slice(&previous);
+        });
+    });
+    let store = nodes.start(victim).await;
+    nodes.leader().await;
+    assert_eq!(store.history().hash(10).unwrap(), Some(genuine), "earlier rows must be unchanged");
+    assert_eq!(chain_error(&store).await, Some(ChainError::HeadMismatch(30)));
+}
+
+fn trim(to: HistoryHead) -> Txn {
+    let anchor = HistoryAnchorV1 { number: to.number, hash: to.hash, at: UnixMillis(1) };
+    let mut txn = set("trimmed", to.number);
+    txn.writes.push((Key::HistoryAnchor, Some(Record::HistoryAnchor(anchor))));
+    txn
+}
+
+#[tokio::test]
+async fn retention_applies_to_all_nodes_including_offline_ones() {
+    let mut nodes = cluster_with_rows(30).await;
+    let offline = nodes.kill_follower().await;
+    let leader = nodes.get(nodes.leader().await);
+    let hash = leader.history().hash(20).unwrap().unwrap();
+    let anchor = HistoryHead { number: 20, hash };
+    assert_committed(leader.commit(trim(anchor)).await);
+    commit_each(&leader, "t", 31..=40).await;
+    wait_until("both nodes have removed the rows", || {
+        nodes.all().iter().all(|store| store.history().anchor() == anchor)
+    })
+    .await;
+    assert_eq!(leader.history().range(1, 99, 99).unwrap()[0].number, 21);
+    let check = leader.verify_history(1, 1000).await.unwrap();
+    assert_eq!((check.error, check.anchor, check.verified.number), (None, anchor, 41));
+
+    // The offline node has also lost its history, and must fetch only the retained rows.
+    let history = nodes.data_dir(offline).join("history");
+    std::fs::rename(&history, history.with_file_name("history.bad")).unwrap();
+    leader.snapshot().await.unwrap();
+    wait_until("the log is purged", || leader.metrics().log_entries < 20).await;
+    let restarted = nodes.start(offline).await;
+    nodes.converged_state().await;
+    wait_until("the rows are fetched from the others", || restarted.history().status().contiguous == 41)
+        .await;
+    let check = restarted.verify_history(1, 1000).await.unwrap();
+    assert_eq!((check.error, check.anchor, check.verified), (None, anchor, restarted.view().history()));
+    assert_eq!(restarted.history().range(1, 99, 99).unwrap()[0].number, 21);
+}

@@ -1,0 +1,204 @@
+//! Runs openraft's storage test suite against the log store and state machine.
+
+use std::{fmt::Debug, ops::RangeBounds};
+
+use openraft::{
+    Entry, EntryPayload, LogId, LogState, OptionalSend, RaftLogReader, StorageError, Vote,
+    storage::{LogFlushed, RaftLogStorage},
+    testing::{StoreBuilder, Suite},
+};
+use tempfile::TempDir;
+use tessera_raft::{
+    log_store::{LogReader, LogStore},
+    snapshot::SnapshotDir,
+    state_machine::StateMachine,
+    type_config::{ClusterId, Member, Membership, TypeConfig},
+    wal::{VoteRecord, Wal, WalConfig},
+};
+
+const CLUSTER: ClusterId = ClusterId(1);
+
+/// Adapts the log store for the suite.
+///
+/// `get_initial_state_membership_from_log_and_sm` appends an entry at an index that has just been purged. The store
+/// rejects that as a gap, so this wrapper drops the entry, which is equivalent.
+struct SuiteLog(LogStore);
+
+impl RaftLogReader<TypeConfig> for SuiteLog {
+    async fn try_get_log_entries<R: RangeBounds<u64> + Clone + Debug + OptionalSend>(
+        &mut self,
+        range: R,
+    ) -> Result<Vec<Entry<TypeConfig>>, StorageError<u64>> {
+        self.0.try_get_log_entries(range).await
+    }
+
+    async fn limited_get_log_entries(
+        &mut self,
+        start: u64,
+        end: u64,
+    ) -> Result<Vec<Entry<TypeConfig>>, StorageError<u64>> {
+        self.0.limited_get_log_entries(start, end).await
+    }
+}
+
+impl RaftLogStorage<TypeConfig> for SuiteLog {
+    type LogReader = LogReader;
+
+    async fn get_log_state(&mut self) -> Result<LogState<TypeConfig>, StorageError<u64>> {
+        self.0.get_log_state().await
+    }
+
+    async fn get_log_reader(&mut self) -> LogReader {
+        self.0.get_log_reader().await
+    }
+
+    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), StorageError<u64>> {
+        self.0.save_vote(vote).await
+    }
+
+    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, StorageError<u64>> {
+        self.0.read_vote().await
+    }
+
+    async fn save_committed(&mut self, committed: Option<LogId<u64>>) -> Result<(), StorageError<u64>> {
+        self.0.save_committed(committed).await
+    }
+
+    async fn read_committed(&mut self) -> Result<Option<LogId<u64>>, StorageError<u64>> {
+        self.0.read_committed().await
+    }
+
+    async fn append<I>(
+        &mut self,
+        entries: I,
+        callback: LogFlushed<TypeConfig>,
+    ) -> Result<(), StorageError<u64>>
+    where
+        I: IntoIterator<Item = Entry<TypeConfig>> + OptionalSend,
+        I::IntoIter: OptionalSend,
+    {
+        let purged = self.0.get_log_state().await?.last_purged_log_id.map(|id| id.index);
+        let live = entries.into_iter().filter(|entry| Some(entry.log_id.index) > purged);
+        let live: Vec<_> = live.collect();
+        self.0.append(live, callback).await
+    }
+
+    async fn truncate(&mut self, log_id: LogId<u64>) -> Result<(), StorageError<u64>> {
+        self.0.truncate(log_id).await
+    }
+
+    async fn purge(&mut self, log_id: LogId<u64>) -> Result<(), StorageError<u64>> {
+        self.0.purge(log_id).await
+    }
+}
+
+struct Builder {
+    /// The default size, or one small enough to make the suite span several segments.
+    segment_bytes: u64,
+}
+
+impl StoreBuilder<TypeConfig, SuiteLog, StateMachine, TempDir> for Builder {
+    async fn build(&self) -> Result<(TempDir, SuiteLog, StateMachine), StorageError<u64>> {
+        let temporary = tempfile::tempdir().unwrap();
+        let config =
+            WalConfig { segment_bytes: self.segment_bytes, ..WalConfig::new(temporary.path(), CLUSTER, 0) };
+        let log = LogStore::open(config).unwrap();
+        let dir = SnapshotDir::open(&temporary.path().join("snapshots"), CLUSTER).unwrap();
+        let machine = StateMachine::open(dir, Box::new(|_| {}), 1).unwrap();
+        Ok((temporary, SuiteLog(log), machine))
+    }
+}
+
+#[test]
+fn openraft_suite_passes() {
+    Suite::test_all(Builder { segment_bytes: tessera_raft::wal::SEGMENT_BYTES }).unwrap();
+}
+
+#[test]
+fn openraft_suite_passes_with_one_segment_per_write() {
+    Suite::test_all(Builder { segment_bytes: 1 }).unwrap();
+}
+
+/// Opens the log, runs `work` on a new runtime, and closes the log.
+fn with_log<T>(dir: &TempDir, work: impl AsyncFnOnce(&mut LogStore) -> T) -> T {
+    let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+    let mut log = LogStore::open(WalConfig::new(dir.path(), CLUSTER, 0)).unwrap();
+    runtime.block_on(work(&mut log))
+}
+
+fn entry(index: u64, payload: EntryPayload<TypeConfig>) -> Entry<TypeConfig> {
+    Entry { log_id: openraft::testing::log_id(1, 0, index), payload }
+}
+
+fn normal(index: u64, length: usize) -> Entry<TypeConfig> {
+    let bytes = vec![u8::try_from(index).unwrap(); length];
+    entry(index, EntryPayload::Normal(tessera_raft::type_config::Payload(bytes.into())))
+}
+
+#[test]
+fn entries_vote_and_membership_survive_reopen() {
+    use openraft::storage::RaftLogStorageExt;
+
+    let dir = tempfile::tempdir().unwrap();
+    let node = |id: u64| Member { raft_addr: format!("node{id}:7000"), api_url: format!("https://node{id}") };
+    let nodes: std::collections::BTreeMap<u64, Member> = (1..=4).map(|id| (id, node(id))).collect();
+    let voters = vec![[1, 2, 3].into(), [2, 3, 4].into()];
+    let members = Membership::new(voters, nodes);
+    let entries = [
+        entry(0, EntryPayload::Membership(members)),
+        entry(1, EntryPayload::Blank),
+        normal(2, 100),
+        normal(3, 0),
+    ];
+    let vote = Vote::new_committed(4, 2);
+    with_log(&dir, async |log| {
+        log.blocking_append(entries.clone()).await.unwrap();
+        log.save_vote(&vote).await.unwrap();
+        log.save_committed(Some(entries[2].log_id)).await.unwrap();
+    });
+    with_log(&dir, async |log| {
+        assert_eq!(log.try_get_log_entries(..).await.unwrap(), entries);
+        assert_eq!(log.read_vote().await.unwrap(), Some(vote));
+        assert_eq!(log.read_committed().await.unwrap(), Some(entries[2].log_id));
+    });
+}
+
+#[test]
+fn own_vote_is_never_stored_or_loaded_as_committed() {
+    let dir = tempfile::tempdir().unwrap();
+    let own_vote = Vote::new_committed(4, 0);
+    with_log(&dir, async |log| {
+        log.save_vote(&own_vote).await.unwrap();
+        assert_eq!(log.read_vote().await.unwrap(), Some(own_vote));
+    });
+    let (wal, contents) = Wal::open(WalConfig::new(dir.path(), CLUSTER, 0)).unwrap();
+    assert_eq!(contents.vote, Some(VoteRecord { term: 4, node: 0, committed: false }));
+    wal.save_vote(VoteRecord { term: 5, node: 0, committed: true }, Box::new(Result::unwrap));
+    drop(wal);
+    assert_eq!(with_log(&dir, async |log| log.read_vote().await.unwrap()), Some(Vote::new(5, 0)));
+}
+
+#[test]
+fn replication_read_is_size_limited_and_non_empty_on_leader() {
+    use openraft::storage::RaftLogStorageExt;
+
+    let dir = tempfile::tempdir().unwrap();
+    let entries: Vec<_> = [100_000, 100_000, 100_000, 3_000_000, 10]
+        .iter()
+        .zip(0..)
+        .map(|(len, index)| normal(index, *len))
+        .collect();
+    with_log(&dir, async |log| {
+        log.blocking_append(entries).await.unwrap();
+        let mut count = async |start| log.limited_get_log_entries(start, 5).await.unwrap().len();
+        assert_eq!(count(0).await, 2, "two 100 kB entries fit into 256 KiB");
+        assert_eq!(count(2).await, 1);
+        assert_eq!(count(3).await, 1, "an oversized entry is sent alone");
+        assert_eq!(count(4).await, 1);
+        log.save_vote(&Vote::new_committed(4, 0)).await.unwrap();
+        assert!(log.limited_get_log_entries(5, 6).await.is_err(), "missing entries are an error on a leader");
+        log.save_vote(&Vote::new(5, 2)).await.unwrap();
+        assert_eq!(log.limited_get_log_entries(5, 6).await.unwrap(), [], "no error on a deposed leader");
+        assert!(log.blocking_append([normal(7, 1)]).await.is_err(), "a gap must be rejected");
+    });
+}
