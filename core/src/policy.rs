@@ -14,6 +14,7 @@ pub mod condition;
 mod fixtures;
 pub mod form;
 pub mod forward_server;
+mod identity;
 pub mod import_export;
 mod password_checks;
 pub mod query;

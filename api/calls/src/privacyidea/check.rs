@@ -19,7 +19,7 @@ use tessera_core::secret::SecretText;
 use super::{
     ENVELOPE, answer, challenge, envelope, is_from_plugin, merge, normalize, offline, requested_type, result,
 };
-use crate::linotp::validate::check::{CALLING_STATION_ID, source};
+use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::push_wait::{self, PhoneConfirmation};
 

@@ -8,5 +8,6 @@ pub(crate) mod handler;
 mod integrity;
 pub(crate) mod keys;
 mod nodes;
+mod page;
 pub mod view;
 mod warning;

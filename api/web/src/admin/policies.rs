@@ -8,5 +8,6 @@ mod dry_run;
 mod editor;
 pub(crate) mod handler;
 pub(crate) mod import;
+mod model;
 mod templates;
 mod view;

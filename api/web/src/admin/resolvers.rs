@@ -4,6 +4,7 @@ mod detail;
 pub(crate) mod edit;
 mod error_advice;
 pub(crate) mod fields;
+mod form_outcome;
 pub(crate) mod handler;
 mod realm_assignment;
 mod test_result;

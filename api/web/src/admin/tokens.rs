@@ -5,4 +5,5 @@ mod bulk;
 mod detail;
 pub(crate) mod handler;
 pub(crate) mod row;
+mod search;
 pub(crate) mod view;

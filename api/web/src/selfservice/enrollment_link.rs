@@ -10,7 +10,8 @@ use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
 
 use super::context::{self, public_page};
-use super::{enroll, login};
+use super::login;
+use super::verify_token::setup_page;
 
 const ACTION: &str = "userservice/link";
 
@@ -46,7 +47,7 @@ async fn landing_page(call: &Call, credential: SessionCredential) -> Result<Repl
 async fn redeem(call: &mut Call, credential: SessionCredential) -> Result<Reply, Failure> {
     let (issued, enrolled) = call.run_as(ACTION, InSession(credential, FollowLink)).await?;
     call.attach_session(SessionKind::Portal, &issued);
-    let reply = enroll::handler::setup_page(call, &enrolled, None).await?;
+    let reply = setup_page(call, &enrolled, None).await?;
     Ok(call.with_portal_cookie(reply, Some(&issued)))
 }
 

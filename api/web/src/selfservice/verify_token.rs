@@ -2,16 +2,22 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, svg_uri};
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
+use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::record::{SessionStage, TokenType};
+use tessera_core::secret::SecretText;
+use tessera_core::token::init::EnrollmentDetail;
 
 use super::context::{PortalContext, form_action, form_error, redirect_home};
+use super::enroll::view::{ScanPage, recovery_codes};
 use super::layout::FormError;
 use super::second_factor::handler::Step;
-use super::{enroll, second_factor, troubleshooting};
+use super::second_factor::view::FactorInput;
+use super::{second_factor, troubleshooting};
+use crate::components::token;
 
 /// `ANY /selfservice/try/{serial}`.
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
@@ -39,7 +45,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         _ => return continue_setup(&mut call, &portal, token, &action).await,
     };
     let enrolled = call.run_in_session("enroll", EnrollmentStep::Renew(serial)).await?;
-    enroll::handler::setup_page(&mut call, &enrolled, problem).await
+    setup_page(&mut call, &enrolled, problem).await
 }
 
 /// Runs one verification step and renders the result.
@@ -77,4 +83,46 @@ fn success_redirect(call: &Call, portal: &PortalContext, token: &OwnToken) -> Re
         return call.with_portal_cookie(see_other("/selfservice/ready"), None);
     }
     redirect_home(if token.is_finished() { "try" } else { "add" })
+}
+
+/// Renders the setup data for a new token and prompts for its first response.
+pub(crate) async fn setup_page(
+    call: &mut Call,
+    enrolled: &EnrolledToken,
+    problem: Option<FormError>,
+) -> Result<Reply, Failure> {
+    let portal = PortalContext::open_at_stage(call, SessionStage::Invited).await?;
+    let (token, viewer) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
+    let mut prompt = portal.factor_form(call, token, None, problem);
+    let mut url = enrolled
+        .otpauth_url
+        .as_ref()
+        .map(SecretText::expose)
+        .filter(|_| troubleshooting::handler::can_drift(token));
+    for (name, detail) in &enrolled.detail {
+        match (*name, detail) {
+            ("lse_qr_url", EnrollmentDetail::Pairing(_, _, text)) => url = Some(text),
+            ("codes", EnrollmentDetail::Json(list)) => {
+                let codes: Vec<String> = serde_json::from_str(list).unwrap_or_default();
+                return Ok(portal.page(call, &recovery_codes(viewer, &codes)));
+            }
+            ("registerrequest", EnrollmentDetail::Json(options)) => {
+                prompt.input = FactorInput::NewPasskey(options.clone());
+                return Ok(
+                    portal.page(call, &portal.token_card(call, token).verify_page(viewer, &prompt, false))
+                );
+            }
+            _ => {}
+        }
+    }
+    let Some(url) = url else { return continue_setup(call, &portal, token, "ask").await };
+    let (image, key) = (svg_uri(url), token::grouped_secret(url));
+    let page = ScanPage {
+        image: &image,
+        url,
+        key: &key,
+        replaces: call.params.non_empty("replaces").is_some(),
+        factor_form: &prompt,
+    };
+    Ok(portal.page(call, &page.render(viewer)))
 }

@@ -6,7 +6,7 @@
 use super::pattern::{InvalidPattern, Pattern, UnanchoredRegex};
 use super::{Specificity, split_negation};
 use crate::decision::Stop;
-use crate::policy::query::{Directory, Identity, LiteralName};
+use crate::policy::identity::{Directory, Identity, LiteralName};
 use crate::user::UserEntry;
 use crate::user_input::composed;
 

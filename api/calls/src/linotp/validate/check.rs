@@ -9,10 +9,10 @@ use tessera_api_http::endpoint_doc::{
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
-use tessera_core::decide::auth_context::{CallingStation, LoginSource};
 use tessera_core::decide::login::validate::Check;
 
 use super::idempotency::{self, CheckOutcome};
+use super::login_source::{CALLING_STATION_ID, source};
 use super::passkey;
 use super::response::{QrOptions, login_failed, render};
 
@@ -51,20 +51,6 @@ pub(super) const OPTIONS: &[Param] = &[
     optional("auth_info", Flag, "return the PIN and OTP lengths"),
     CALLING_STATION_ID,
 ];
-
-pub(crate) const CALLING_STATION_ID: Param = optional(
-    "calling_station_id",
-    Text,
-    "the end user's address; must be the same in every request of a login",
-);
-
-/// Returns the end user's origin as reported by the client.
-pub(crate) fn source(call: &Call) -> LoginSource {
-    LoginSource {
-        station: call.params.text("calling_station_id").and_then(CallingStation::new),
-        ..LoginSource::default()
-    }
-}
 
 pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECK_REPLIES)
     .notes(

@@ -6,8 +6,9 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply, false_status};
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 
-use super::check::{OPTIONS, options, source};
+use super::check::{OPTIONS, options};
 use super::idempotency::{self, CheckOutcome};
+use super::login_source::source;
 use super::response::{QrOptions, render};
 
 pub(crate) const CHECK_S: Doc = Doc::new(

@@ -12,8 +12,9 @@ use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 
-use super::check::{CALLING_STATION_ID, options, source};
+use super::check::options;
 use super::detail::{Member, fields, merge_fields, verdict_fields};
+use super::login_source::{CALLING_STATION_ID, source};
 use super::response::{QrOptions, login_failed, render};
 
 #[derive(Serialize, JsonSchema)]

@@ -7,7 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::secret::SecretText;
 
-use super::check;
+use super::login_source::source;
 
 /// The result of waiting for confirmation on a phone.
 pub(crate) enum PhoneConfirmation {
@@ -36,7 +36,7 @@ pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneC
         // A retry may wait on another node and must get the same result. The client's own key already
         // belongs to the request that issued the challenge.
         idempotency_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
-        source: check::source(call),
+        source: source(call),
         ..Check::default()
     })))
 }

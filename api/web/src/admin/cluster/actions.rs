@@ -12,7 +12,7 @@ use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 
 use super::handler::render_page;
-use super::view::PAGE;
+use super::page::PAGE;
 use crate::admin::flash::Flash;
 
 const COMPARE_TIMEOUT: Duration = Duration::from_secs(8);

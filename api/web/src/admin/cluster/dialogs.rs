@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use super::view::PAGE;
+use super::page::PAGE;
 use crate::components::{Form, field, hidden};
 
 #[derive(Clone, Copy, Debug)]

@@ -8,10 +8,9 @@ use tessera_api_ops::cluster::node_list;
 use super::integrity::view::{IntegrityPanel, Load};
 use super::nodes;
 use super::nodes::view::{JoiningNode, Node};
+use super::page::{ClusterPermissions, PAGE};
 use super::warning::Warning;
 use crate::components::{Icon, Note, Tone, button};
-
-pub(crate) const PAGE: &str = "/manage/cluster";
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct QuorumStatus {
@@ -19,14 +18,6 @@ pub(crate) struct QuorumStatus {
     pub(crate) unreachable: Vec<u64>,
     /// How many more failures the cluster tolerates; `None` without a quorum.
     pub(crate) tolerates: Option<usize>,
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct ClusterPermissions {
-    pub(crate) add: bool,
-    pub(crate) backup: bool,
-    pub(crate) compare: bool,
-    pub(crate) keys: bool,
 }
 
 #[derive(Debug)]

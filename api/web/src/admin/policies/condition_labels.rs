@@ -3,7 +3,7 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use super::view::Policy;
+use super::model::Policy;
 
 /// The text before each input and after the last one. `None` marks a condition that the scope ignores.
 #[derive(Clone, Copy, Debug)]

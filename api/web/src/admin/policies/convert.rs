@@ -6,12 +6,12 @@ use tessera_core::policy::{Policy, PolicyFields, Scope};
 
 use super::draft::actions_of;
 use super::editor::{Action, ValueInput};
-use super::view;
+use super::model;
 
-pub(crate) fn policy(policy: &Policy) -> view::Policy {
+pub(crate) fn policy(policy: &Policy) -> model::Policy {
     let PolicyFields { active, scope, action, realm, user, client, time } = &policy.fields;
     let actions = actions_of(policy.scope, action).into_iter().map(|entry| (entry.key, entry.value));
-    view::Policy {
+    model::Policy {
         name: policy.name.to_string(),
         active: *active,
         scope: scope.to_string(),

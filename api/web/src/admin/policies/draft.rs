@@ -10,7 +10,8 @@ use tessera_core::policy::import_export::export;
 use tessera_core::policy::value::ValueType;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
 
-use super::editor::{FieldError, OTHER};
+use super::editor::OTHER;
+use super::model::FieldError;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Draft {

@@ -13,8 +13,7 @@ use tessera_core::policy::query::{Applicability, Column};
 
 use super::action_labels::{action_sentence, grant_phrase};
 use super::condition_labels::is_wildcard;
-use super::editor::FieldError;
-use super::view::Policy;
+use super::model::{FieldError, Policy};
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, Tone};
 

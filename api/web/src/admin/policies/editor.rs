@@ -8,9 +8,9 @@ use tessera_core::decide::system::policy::PolicyField;
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, times};
 use super::dry_run::DryRun;
-use super::view::{self, Policy, url};
+use super::model::{FieldError, Policy};
+use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
-use crate::components::status::StatusStyle;
 use crate::components::{Icon, button, field, hidden};
 
 /// The menu option that reveals a free-text input.
@@ -35,13 +35,6 @@ pub(crate) struct Action {
     pub(crate) description: String,
     /// A missing feature that this action depends on.
     pub(crate) required_feature: Option<&'static str>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct FieldError {
-    /// The field of the policy; `None` for the client address of the dry run.
-    pub(crate) field: Option<PolicyField>,
-    pub(crate) reason: String,
 }
 
 /// A concurrent change by another administrator.
@@ -71,14 +64,6 @@ pub(crate) struct Editor<'a> {
     /// Index of the action that was just added.
     pub(crate) added_index: Option<usize>,
     pub(crate) csrf: &'a str,
-}
-
-pub(crate) fn status_badge(language: Language, active: bool) -> Markup {
-    let (style, text) = match active {
-        true => (StatusStyle::Healthy, language.say("Enabled", "Aktiviert")),
-        false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
-    };
-    style.badge(&text)
 }
 
 impl Editor<'_> {

@@ -17,7 +17,8 @@ use tessera_core::resolver_name::ADMIN_REALM;
 
 use super::draft::Draft;
 use super::dry_run::DryRun;
-use super::editor::{EditConflict, Editor, FieldError};
+use super::editor::{EditConflict, Editor};
+use super::model::{self, FieldError};
 use super::templates::template_picker;
 use super::view::{self, Policies, confirm_removal, read_only_view, undo, url};
 use super::{convert, templates};
@@ -313,7 +314,7 @@ fn list_flash(call: &Call, ctx: &AdminContext) -> Option<String> {
 #[derive(Default)]
 pub(super) struct PolicySearch {
     all: Vec<Arc<Policy>>,
-    matching: Vec<view::Policy>,
+    matching: Vec<model::Policy>,
     query: String,
     may_write: bool,
 }

@@ -5,9 +5,11 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::action_labels::{self, action_sentence};
-use super::{condition_labels, editor};
+use super::condition_labels;
+use super::model::Policy;
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
+use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, button, hidden};
 
 pub(crate) const ADDRESS: &str = "/manage/policies";
@@ -17,18 +19,6 @@ const EXPORT: &str = "/system/getPolicy/policy.cfg?export=true&display_inactive=
 
 /// Maximum number of policies listed. The rest can be found by searching.
 const MAX_LISTED: usize = 250;
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Policy {
-    pub(crate) name: String,
-    pub(crate) active: bool,
-    pub(crate) scope: String,
-    pub(crate) actions: Vec<(String, String)>,
-    pub(crate) user: String,
-    pub(crate) realm: String,
-    pub(crate) client: String,
-    pub(crate) time: String,
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Topic {
@@ -208,7 +198,7 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
         article.rule {
             header.head {
                 h1 { (policy.title(language)) " " span.code.soft { (policy.name) } }
-                (editor::status_badge(language, policy.active))
+                (status_badge(language, policy.active))
             }
             p { (action_labels::capitalize(&policy.conditions_summary(language))) ":" }
             ul.told { @for (action, value) in &policy.actions { li { (action_sentence(language, &policy.scope, action, value)) "." } } }
@@ -257,4 +247,12 @@ pub(crate) fn undo(language: Language, name: &str, seen: &str, action: &str, csr
         button.button.bare name="action" value=(action) { (language.say("Undo", "Rückgängig")) }
     };
     Form { action: &address, csrf }.wrap("", &button)
+}
+
+pub(crate) fn status_badge(language: Language, active: bool) -> Markup {
+    let (style, text) = match active {
+        true => (StatusStyle::Healthy, language.say("Enabled", "Aktiviert")),
+        false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
+    };
+    style.badge(&text)
 }

@@ -1,23 +1,20 @@
 //! `/manage/tokens`: the token list and detail pane.
 
-use std::time::Duration;
-
 use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::audit::search::Column;
-use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
-use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenPage, TokenRow};
-use tessera_core::decide::users::search::{FindUsers, UserSearchHit, UserSearchResult};
+use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenRow};
+use tessera_core::decide::users::search::UserSearchHit;
 use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
 use tessera_core::settings::LastAccess;
-use tessera_core::user::{RealmName, Serial};
+use tessera_core::user::RealmName;
 
 use super::detail::{Dialog, TokenDetail, replacement_page};
 use super::row::{self, full_name, user_url};
+use super::search::Search;
 use super::view::{Filter, TokenPermissions, TokensPage, UserMatch};
 use super::{actions, bulk};
 use crate::admin::audit::recent_events;
@@ -29,10 +26,6 @@ use crate::layout::Section;
 
 const ROWS: u64 = 15;
 const MAX_LISTED_USERS: usize = 5;
-/// How long a live search waits for resolvers. Slower results are loaded afterwards.
-const USER_SEARCH_TIMEOUT: Duration = Duration::from_millis(250);
-/// Minimum query length for a user search, since one letter matches almost every user.
-const MIN_USER_QUERY_LEN: usize = 2;
 
 /// `ANY /manage/tokens`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
@@ -168,56 +161,7 @@ pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>
     }
 }
 
-pub(super) struct Search {
-    query: String,
-    filter: Filter,
-    users: UserSearchResult,
-    /// Whether resolver results are still outstanding.
-    users_pending: bool,
-    pub(super) page: TokenPage,
-    /// The token whose current code matches the query.
-    by_code: Option<Serial>,
-}
-
 impl Search {
-    pub(super) async fn run(
-        call: &Call,
-        ctx: &AdminContext,
-        (page, size): (u64, u64),
-    ) -> Result<Self, Failure> {
-        let params = &call.params;
-        // Forms on a token's page may not include the search fields.
-        let query = params.text("q").unwrap_or_default().trim().to_owned();
-        let filter = Filter::parse(params.text("show"));
-        let by_code = find_by_code(call, ctx, &query).await?;
-        let searches_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.may("admin/userlist");
-        let user_search = async {
-            match searches_users {
-                true => call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: None }).await,
-                false => Ok(UserSearchResult::default()),
-            }
-        };
-        let found = match call.page_request.is_fragment && !params.is_set("wait") {
-            true => tokio::time::timeout(USER_SEARCH_TIMEOUT, user_search).await.ok().transpose()?,
-            false => Some(user_search.await?),
-        };
-        let (users_pending, users) = (found.is_none(), found.unwrap_or_default());
-        let show = ShowTokens {
-            serial: by_code.as_ref().map(ToString::to_string),
-            filter: Some(query.clone()).filter(|_| by_code.is_none()),
-            matching_owners: users.users.iter().map(|user| user.owner.clone()).collect(),
-            groups: Some(filter.group.into_iter().collect()),
-            sort_by: Some("State".to_owned()),
-            page: Some(page.to_string()),
-            page_size: Some(size.to_string()),
-            allow_past_end: true,
-            user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
-            ..ShowTokens::default()
-        };
-        let page = call.run_as("admin/show", show).await?;
-        Ok(Self { query, filter, users, users_pending, page, by_code })
-    }
-
     /// Returns the URL of the only matching user or token. Live searches never redirect.
     fn single_match_url(&self, call: &Call) -> Option<String> {
         if self.query.is_empty() || call.page_request.is_fragment {
@@ -270,22 +214,6 @@ impl Search {
 /// Returns true if there are no user realms yet and the administrator may add a resolver.
 pub(crate) fn needs_resolver(ctx: &AdminContext) -> bool {
     ctx.realms().next().is_none() && ctx.may("system/write")
-}
-
-/// Looks up a token by its current code, if the query looks like one.
-async fn find_by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<Serial>, Failure> {
-    let is_code = (6..=10).contains(&query.len()) && query.bytes().all(|byte| byte.is_ascii_digit());
-    if !is_code || !ctx.may("admin/getserial") {
-        return Ok(None);
-    }
-    let request =
-        SerialByOtp { otp: Some(SecretText::from(query)), token_type: None, realm: None, assigned: None };
-    match call.run_as("admin/getSerialByOtp", request).await {
-        Ok(found) => Ok(found.map(|found| found.serial)),
-        // The permission may be limited to some realms, or several tokens may match.
-        Err(Failure::Refused { .. }) => Ok(None),
-        Err(other) => Err(other),
-    }
 }
 
 pub(crate) fn user_match(user: &UserSearchHit) -> UserMatch {

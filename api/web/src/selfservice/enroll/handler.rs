@@ -2,24 +2,21 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other, svg_uri};
+use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassigned};
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
-use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
-use tessera_core::record::{SessionStage, TokenType};
+use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
-use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
+use tessera_core::token::init::{Init, SeedSource};
 
-use super::view::{self, ENROLLABLE, EnrollForm, ScanPage};
+use super::view::{self, ENROLLABLE, EnrollForm};
 use crate::components::form::url_encode;
-use crate::components::token;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require};
 use crate::selfservice::layout::FormError;
-use crate::selfservice::second_factor::view::FactorInput;
-use crate::selfservice::{troubleshooting, verify_token};
+use crate::selfservice::verify_token::setup_page;
 
 /// Length of the public ID at the start of a YubiKey OTP.
 const YUBICO_ID_LEN: usize = 12;
@@ -99,48 +96,6 @@ pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure>
         }
         Err(failure) => form(call, code, Some(form_error(failure)?)).await,
     }
-}
-
-/// Renders the setup data for a new token and prompts for its first response.
-pub(crate) async fn setup_page(
-    call: &mut Call,
-    enrolled: &EnrolledToken,
-    problem: Option<FormError>,
-) -> Result<Reply, Failure> {
-    let portal = PortalContext::open_at_stage(call, SessionStage::Invited).await?;
-    let (token, viewer) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
-    let mut prompt = portal.factor_form(call, token, None, problem);
-    let mut url = enrolled
-        .otpauth_url
-        .as_ref()
-        .map(SecretText::expose)
-        .filter(|_| troubleshooting::handler::can_drift(token));
-    for (name, detail) in &enrolled.detail {
-        match (*name, detail) {
-            ("lse_qr_url", EnrollmentDetail::Pairing(_, _, text)) => url = Some(text),
-            ("codes", EnrollmentDetail::Json(list)) => {
-                let codes: Vec<String> = serde_json::from_str(list).unwrap_or_default();
-                return Ok(portal.page(call, &view::recovery_codes(viewer, &codes)));
-            }
-            ("registerrequest", EnrollmentDetail::Json(options)) => {
-                prompt.input = FactorInput::NewPasskey(options.clone());
-                return Ok(
-                    portal.page(call, &portal.token_card(call, token).verify_page(viewer, &prompt, false))
-                );
-            }
-            _ => {}
-        }
-    }
-    let Some(url) = url else { return verify_token::continue_setup(call, &portal, token, "ask").await };
-    let (image, key) = (svg_uri(url), token::grouped_secret(url));
-    let page = ScanPage {
-        image: &image,
-        url,
-        key: &key,
-        replaces: call.params.non_empty("replaces").is_some(),
-        factor_form: &prompt,
-    };
-    Ok(portal.page(call, &page.render(viewer)))
 }
 
 /// Claims an unassigned token by its serial or current code.

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::admin::cluster::nodes::view::{JoiningNode, Stage};
-use crate::admin::cluster::view::PAGE;
+use crate::admin::cluster::page::PAGE;
 use crate::components::{Form, Note, Timestamp, Tone, button, field, hidden};
 
 #[derive(Clone, Debug, Default)]

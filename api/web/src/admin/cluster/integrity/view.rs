@@ -6,8 +6,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::admin::cluster;
-use crate::admin::cluster::view::ClusterPermissions;
+use crate::admin::cluster::page::{ClusterPermissions, PAGE};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Timestamp};
 
@@ -137,7 +136,7 @@ impl Load {
         let time =
             |time: Option<Duration>| time.map_or("–".to_owned(), |time| format_latency(language, time));
         html! {
-            section #load data-again=(cluster::view::PAGE) {
+            section #load data-again=(PAGE) {
                 div.head { h2 { (language.say("Load", "Last")) } }
                 dl.facts {
                     dt { (language.say("Logins", "Anmeldungen")) } dd { (self.logins(language)) }

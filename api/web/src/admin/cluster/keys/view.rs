@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
 
-use crate::admin::cluster::view::PAGE;
+use crate::admin::cluster::page::PAGE;
 use crate::components::{Form, Note, Tone, hidden};
 
 #[derive(Clone, Debug, PartialEq, Eq)]

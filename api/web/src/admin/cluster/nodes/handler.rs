@@ -10,7 +10,8 @@ use tessera_node::store::{LocalStatus, NodeStatus, Role};
 use tessera_node::{HealthWarning, Members, MembershipState, Node};
 
 use super::view::{self, JoiningNode, Menu, NodeRole, Removal, Stage, State};
-use crate::admin::cluster::view::{PAGE, QuorumStatus};
+use crate::admin::cluster::page::PAGE;
+use crate::admin::cluster::view::QuorumStatus;
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
 

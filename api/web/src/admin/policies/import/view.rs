@@ -6,7 +6,8 @@ use tessera_api_http::say;
 use tessera_core::decide::system::policy::PolicyWriters;
 
 use crate::admin::policies::dry_run::writers_note;
-use crate::admin::policies::view::{ADDRESS, IMPORT, Policy};
+use crate::admin::policies::model::Policy;
+use crate::admin::policies::view::{ADDRESS, IMPORT};
 use crate::components::{Form, button, hidden};
 
 #[derive(Clone, Debug)]

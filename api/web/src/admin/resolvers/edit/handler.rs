@@ -23,6 +23,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::detail::{self, Dialog, ResolverPage};
 use crate::admin::resolvers::fields::Values;
+use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm};
 use crate::admin::resolvers::handler::refusal;
 use crate::admin::resolvers::test_result::{SampleUser, TestResult, failure};
 use crate::admin::resolvers::view::{ResolverType, resolver_url, type_page};
@@ -188,11 +189,6 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
     ctx.page(name, content, Some(Notice { tone: Tone::Success, text: &text, undo: None }))
 }
 
-pub(crate) enum FormOutcome {
-    Done(Reply),
-    Form(Markup),
-}
-
 impl EditPage {
     fn of(view: &ResolverView, kind: ResolverType, has_realm: bool, ctx: &AdminContext) -> Self {
         let account =
@@ -285,17 +281,6 @@ impl EditPage {
         };
         Ok(Flash { action, subject: &name, count: 1 }.redirect_to(&page))
     }
-}
-
-/// Reports that the resolver was saved but not added to the realm, usually because another of its resolvers is down.
-pub(crate) fn saved_without_realm(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
-    let problem = TestResult::from(refusal).render(ctx.language);
-    let title = say!(
-        ctx.language,
-        "{name} was saved but not added to a realm",
-        "{name} ist gespeichert, aber in keinem Realm"
-    );
-    ctx.page(&title, &detail::saved_without_realm(ctx.language, name, &problem), None)
 }
 
 /// Returns true if passwords would be sent to the directory unencrypted.

@@ -13,7 +13,7 @@ use tessera_node::{check_passwords, has_password};
 use super::view::{Changes, Import, ImportPreview};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::edit::handler::{FormOutcome, saved_without_realm};
+use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm};
 use crate::admin::resolvers::handler::refusal;
 use crate::admin::resolvers::test_result::SampleUser;
 use crate::admin::resolvers::view::{ResolverType, resolver_url};

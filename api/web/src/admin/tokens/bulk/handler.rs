@@ -16,7 +16,7 @@ use super::view::{CONFIRM_COUNT_THRESHOLD, Deletion};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::actions;
-use crate::admin::tokens::handler::Search;
+use crate::admin::tokens::search::Search;
 use crate::layout::Section;
 
 /// Number of concurrent changes. The cluster batches them into one log entry.

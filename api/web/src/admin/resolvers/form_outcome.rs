@@ -1,0 +1,26 @@
+//! Outcomes shared by the resolver form and the user import form.
+
+use maud::Markup;
+use tessera_api_http::reply::Reply;
+use tessera_api_http::say;
+use tessera_core::decision::Refusal;
+
+use super::detail;
+use super::test_result::TestResult;
+use crate::admin::context::AdminContext;
+
+pub(crate) enum FormOutcome {
+    Done(Reply),
+    Form(Markup),
+}
+
+/// Reports that the resolver was saved but not added to the realm, usually because another of its resolvers is down.
+pub(crate) fn saved_without_realm(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
+    let problem = TestResult::from(refusal).render(ctx.language);
+    let title = say!(
+        ctx.language,
+        "{name} was saved but not added to a realm",
+        "{name} ist gespeichert, aber in keinem Realm"
+    );
+    ctx.page(&title, &detail::saved_without_realm(ctx.language, name, &problem), None)
+}

@@ -1,0 +1,85 @@
+//! The user that policy conditions are matched against.
+
+use std::sync::Arc;
+
+use crate::decision::Stop;
+use crate::user::UserEntry;
+
+/// The user lookups that conditions need.
+pub trait Directory {
+    /// Looks up a login, possibly stopping to query the resolver. Returns `None` if the resolver is missing, does not
+    /// respond or has no such user.
+    fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop>;
+}
+
+/// The user that conditions are matched against.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Identity<'a> {
+    /// The login as spelled in the resolver.
+    pub login: &'a str,
+    /// The lowercase login, if the resolver is case-insensitive.
+    pub lowercase_login: Option<&'a str>,
+    /// The realm, in lower case.
+    pub realm: Option<&'a str>,
+    pub resolver: Option<&'a str>,
+    pub entry: Option<&'a UserEntry>,
+}
+
+/// A condition's text, for exact comparison with a user's name.
+#[derive(Clone, Debug)]
+pub(super) struct LiteralName {
+    original: Box<str>,
+    /// For case-insensitive resolvers.
+    lowercase: Box<str>,
+}
+
+impl LiteralName {
+    pub(super) fn new(text: &str) -> Self {
+        Self { original: text.into(), lowercase: text.to_lowercase().into() }
+    }
+}
+
+impl Identity<'_> {
+    /// Returns true if `name` identifies this user exactly: `login`, `login@realm` or `login.resolver:`.
+    pub(super) fn is_named_by(&self, name: &LiteralName) -> bool {
+        !self.login.is_empty()
+            && (self.has_name(self.login, &name.original)
+                || self.lowercase_login.is_some_and(|login| self.has_name(login, &name.lowercase)))
+    }
+
+    fn has_name(&self, login: &str, text: &str) -> bool {
+        let Some(rest) = text.strip_prefix(login) else { return false };
+        let in_realm = |realm: &str| rest.strip_prefix('@') == Some(realm);
+        let in_resolver =
+            |name: &str| rest.strip_prefix('.').and_then(|rest| rest.strip_suffix(':')) == Some(name);
+        rest.is_empty() || self.realm.is_some_and(in_realm) || self.resolver.is_some_and(in_resolver)
+    }
+
+    /// Returns true if the login exists in a resolver, even if the user was found through another one.
+    pub(super) fn in_resolver(&self, name: &str, directory: &mut dyn Directory) -> Result<bool, Stop> {
+        if self.resolver == Some(name) && self.entry.is_some() {
+            return Ok(true);
+        }
+        Ok(!self.login.is_empty() && directory.find(name, self.login)?.is_some())
+    }
+
+    /// Applies `test` to the user's entry in `resolver`. Defaults to the user's own resolver, which requires a realm.
+    pub(super) fn with_entry(
+        &self,
+        resolver: Option<&str>,
+        directory: &mut dyn Directory,
+        test: impl Fn(&UserEntry) -> bool,
+    ) -> Result<bool, Stop> {
+        let is_own_resolver = resolver.is_none_or(|name| self.resolver == Some(name));
+        if is_own_resolver && let Some(entry) = self.entry {
+            return Ok((resolver.is_some() || self.realm.is_some()) && test(entry));
+        }
+        let Some(name) = resolver.or(self.resolver.filter(|_| self.realm.is_some())) else {
+            return Ok(false);
+        };
+        if self.login.is_empty() {
+            return Ok(false);
+        }
+        Ok(directory.find(name, self.login)?.is_some_and(|entry| test(&entry)))
+    }
+}
