@@ -92,7 +92,7 @@ async fn a_session_ends_twelve_hours_after_the_sign_in() {
             if is_valid {
                 let renewed = answer.cookie("access_token_cookie").unwrap();
                 with_modified_claims(&server, &renewed, |claims| {
-                    assert_eq!(claims["began_at"], began * 1000)
+                    assert_eq!(claims["began_at"], began * 1000);
                 });
             }
         }

@@ -137,7 +137,7 @@ impl Add {
                 _ if field.is_secret() => self.fill_password(settings, class, field)?,
                 (Some(Role::StartTls | Role::ImplicitTls), _) if self.plain => settings.remove(field.key),
                 (Some(Role::StartTls), _) if class == ProviderClass::SmtpEmail && !exists => {
-                    settings.set(field.key, true)
+                    settings.set(field.key, true);
                 }
                 (Some(Role::CaCertificate), Some(path)) => {
                     // The upper-case key takes precedence in every class.

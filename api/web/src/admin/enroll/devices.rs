@@ -120,7 +120,7 @@ pub(crate) fn link_page(
                      funktionierender E-Mail-Anbieter nötig.")) }
                 p.code.secret data-secret { (link) }
             }
-            p { (language.say("The link can be used once and is valid until ", "Der Link gilt einmal, bis ")) (until.long(language)) ". "
+            p { (language.say("The link can be used once and is valid until ", "Der Einmal-Link ist gültig bis ")) (until.long(language)) ". "
                 (language.say("To revoke it, delete the token.", "Um ihn zu widerrufen, löschen Sie das Token.")) }
             p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
         }
