@@ -16,7 +16,7 @@ use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::txn::Txn;
 use tessera_node::{Node, testing};
 
-/// Each transaction is signed after it commits.
+/// Audit rows written per transaction. Each batch is signed after it commits.
 const ROWS_PER_TRANSACTION: u64 = 1000;
 const ROUNDS: usize = 50;
 const USERS: u64 = 50_000;

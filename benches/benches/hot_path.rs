@@ -136,7 +136,7 @@ fn decisions(c: &mut Criterion) {
     let mut bench = Bench::new();
     let configuration = Arc::new(Configuration::load(&bench.state));
     let mut group = c.benchmark_group("decide one user with one token");
-    // RFC 4226 appendix D, counter 0; 000000 is none of the first ten values.
+    // 755224 is the OTP for counter 0 in RFC 4226 appendix D. 000000 matches none of the first ten counters.
     for (name, otp, accepted) in [("right OTP", "755224", true), ("wrong OTP", "000000", false)] {
         let request = login(77, otp);
         assert_eq!(bench.decide(&request).reply.unwrap().accepted, accepted);
@@ -160,8 +160,7 @@ fn decisions(c: &mut Criterion) {
             BatchSize::SmallInput,
         );
     });
-    // Measures the background cost of a checkpoint, excluding its pauses. The apply loop only clones the
-    // state.
+    // Measures the background work of a checkpoint, excluding sleeps. The apply loop itself only clones the state.
     let mut group = c.benchmark_group("checkpoint of 100,000 tokens");
     group.sample_size(10);
     group.bench_function("pin", |b| b.iter(|| black_box(bench.state.clone())));

@@ -69,7 +69,7 @@ fn per_realm(n: usize) -> (&'static str, String, String, String, String) {
     (scope, action.to_owned(), "*".to_owned(), realm, "10.0.0.0/8, -10.1.1.1".to_owned())
 }
 
-/// The worst likely case: every policy covers the same action in the same realm, for one user each.
+/// The realistic worst case: all policies set the same action in the same realm, each for a different user.
 fn per_user(n: usize) -> (&'static str, String, String, String, String) {
     ("authentication", "otppin=1".to_owned(), format!("user{n}"), "branch42".to_owned(), "*".to_owned())
 }

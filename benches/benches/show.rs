@@ -32,7 +32,7 @@ use tessera_core::txn::{Outcome, Txn};
 use tessera_core::user::{Owner, RealmName, ResolverSpec, Serial, UserId};
 use tessera_node::Node;
 
-/// The server's allocator. Allocation is a significant part of a listing's cost.
+/// Uses the same allocator as the server, because allocation is a significant part of the cost of listing tokens.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

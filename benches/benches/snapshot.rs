@@ -74,7 +74,7 @@ struct Load {
 }
 
 impl Load {
-    /// `round` chooses the counter, so that no OTP is sent twice.
+    /// Starts the clients. `round` selects the HOTP counter, so that no OTP is sent twice.
     fn start(nodes: &[Node], tokens: u64, round: usize) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let mut workers = JoinSet::new();

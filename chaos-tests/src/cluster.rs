@@ -39,8 +39,8 @@ pub struct Options {
     pub small_disk: bool,
     /// Keeps the default commit timeout of 5 s. Otherwise the maximum is used, so that a slow machine causes no 503s.
     pub default_commit_timeout: bool,
-    /// Uses the `wan` timing profile, because a busy machine causes spurious elections with `lan`. Set by scenarios
-    /// that cannot tolerate them and by those that `./test` runs.
+    /// Uses the `wan` timing profile, since `lan` causes spurious elections on a busy machine. Enabled in scenarios
+    /// that need a stable leader and in those run by `./test`.
     pub wan_timing: bool,
     /// If set, the nodes initially run this binary instead of the one under test.
     pub initial_program: Option<PathBuf>,
@@ -68,7 +68,7 @@ pub struct Cluster {
     observers: Vec<TestClient>,
     layout: Layout,
     options: Options,
-    /// The format level that nodes started from now on claim to support.
+    /// Overrides the supported format level that newly started nodes advertise.
     format_level: Option<i64>,
     zones: BTreeMap<u64, String>,
     // Declared last so that it is dropped after the processes and disks.

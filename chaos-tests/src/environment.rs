@@ -17,7 +17,7 @@ pub fn program() -> Result<PathBuf> {
         return path.canonicalize().context("cannot resolve TESSERA_BIN");
     }
     let test = env::current_exe().context("failed to locate the test executable")?;
-    // <target>/<profile>/deps/it-<hash> belongs to <target>/<profile>/tessera.
+    // The test binary is <target>/<profile>/deps/it-<hash>, and the server is <target>/<profile>/tessera.
     let candidates = test.ancestors().skip(1).take(3).map(|directory| directory.join("tessera"));
     candidates.into_iter().find(|path| path.is_file()).with_context(|| {
         format!(

@@ -60,7 +60,7 @@ pub enum Fault {
     Delay,
     /// Packets are lost and sent again.
     Loss,
-    /// A node's clock steps by seconds, hours or days, and back.
+    /// A node's clock jumps by seconds, hours or days, and is later corrected.
     ClockStep,
     /// A node's disk is slow.
     SlowDisk,
@@ -94,7 +94,7 @@ impl Fault {
         Self::RollingRestart,
     ];
 
-    /// Faults that degrade something while all nodes keep running.
+    /// Faults that stress the cluster without taking down a node or link.
     pub const SOFT: [Self; 8] = [
         Self::Delay,
         Self::Loss,
@@ -235,7 +235,7 @@ impl Roles {
         if rng.between(0, 1) == 0 { self.leader } else { self.follower }
     }
 
-    /// Splits the nodes into the largest possible minority, starting with `follower`, and a majority with the leader.
+    /// Splits the nodes into two groups: the largest possible minority, with `follower`, and the rest, with the leader.
     fn minority(&self) -> (Vec<u64>, Vec<u64>) {
         let size = self.others.len() / 2;
         let mut order = self.others.clone();

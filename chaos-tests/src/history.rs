@@ -17,7 +17,7 @@ pub struct TokenCounters {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SentOtp {
-    /// The OTP of this counter (TOTP: time step).
+    /// A valid OTP for this HOTP counter or TOTP time step.
     Valid(u64),
     /// Digits that are not a valid OTP for the token.
     Wrong,
@@ -184,7 +184,7 @@ impl Record {
     }
 }
 
-/// The live record, shared by all clients and fault injectors.
+/// The history being recorded, shared by all clients and fault injectors.
 #[derive(Debug)]
 pub struct History {
     start: Instant,

@@ -1,4 +1,4 @@
-//! A minimal HTTP/1.1 client that exposes what the typed client hides: error bodies, and whether a process responds.
+//! A minimal HTTP/1.1 client for checks that the typed client cannot do: reading error bodies and probing liveness.
 
 use std::time::{Duration, Instant};
 

@@ -19,7 +19,7 @@ use crate::environment::SeededRng;
 use crate::history::{History, Outcome, Record};
 use crate::test_client::TestClient;
 
-/// Ends a scenario: every node must serve, the history must pass all checks, and no acknowledged write may be lost.
+/// Runs the final checks: all nodes accept logins, the history is valid, and no acknowledged write was lost.
 pub async fn check_all(history: &History, clients: &[TestClient], rng: &mut SeededRng) -> Result<()> {
     let listing = liveness::check(clients, "final", rng).await?;
     let record = history.record();
@@ -46,7 +46,7 @@ pub fn ensure_none(invariant: &str, violations: &[String]) -> Result<()> {
     bail!("invariant {invariant} is violated {} times:\n  {}", violations.len(), first.join("\n  "))
 }
 
-/// Checks that no login failed, which planned maintenance must guarantee.
+/// Checks that every login was accepted, as is required during planned maintenance.
 pub fn all_accepted(record: &Record) -> Result<()> {
     let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
     anyhow::ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
@@ -55,7 +55,7 @@ pub fn all_accepted(record: &Record) -> Result<()> {
 
 #[cfg(test)]
 pub(crate) mod histories {
-    //! Short notation for histories in tests.
+    //! Helpers for building histories in tests.
 
     use std::time::Duration;
 

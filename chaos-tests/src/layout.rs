@@ -44,7 +44,7 @@ pub struct NodeLayout {
 pub struct Layout {
     directory: PathBuf,
     cluster_id: String,
-    /// The cluster and HTTP ports, which all nodes use on their own addresses.
+    /// The cluster port and the HTTP port. All nodes use the same ports, each on a different IP address.
     ports: (u16, u16),
     /// The initial nodes.
     pub nodes: Vec<NodeLayout>,

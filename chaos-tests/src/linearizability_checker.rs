@@ -64,7 +64,7 @@ struct Search<'a, S: Specification> {
     calls: &'a [Call<S::Operation>],
     events: Vec<Event>,
     head: usize,
-    /// Indexes of each call's two events.
+    /// For each call, the index of its invocation event. `answered_at` holds the index of its response event.
     sent_at: Vec<usize>,
     answered_at: Vec<usize>,
     linearized: Vec<u64>,
@@ -102,7 +102,7 @@ impl<'a, S: Specification> Search<'a, S> {
 
     fn run(&mut self, limit: usize) -> Verdict {
         let mut waiting = self.calls.iter().filter(|call| call.answered.is_some()).count();
-        // Tracks the response that blocked the longest path.
+        // Remember the call at which the deepest search path got stuck, to report it as the violation.
         let (mut fewest, mut unexplained) = (usize::MAX, 0);
         let mut at = self.head;
         while waiting > 0 {
@@ -261,7 +261,7 @@ mod tests {
         expect(&stale, Verdict::NotLinearizable(2));
     }
 
-    /// Herlihy and Wing's figure of a register: a read concurrent with a write may see the old or the new value.
+    /// The register example from Herlihy and Wing: a read concurrent with a write may see the old or the new value.
     #[test]
     fn concurrent_requests_may_take_effect_in_any_order() {
         for seen in [0, 5] {
@@ -272,7 +272,7 @@ mod tests {
         expect(&[call(0, 10, Write(5)), call(10, 12, Read(0))], Verdict::Linearizable);
     }
 
-    /// The classic counterexample: each read alone could be explained, but not the new value followed by the old one.
+    /// Each read is valid on its own, but reading the old value after the new one is not linearizable.
     #[test]
     fn stale_read_is_not_linearizable() {
         let new_then_old = [call(0, 100, Write(5)), call(10, 20, Read(5)), call(30, 40, Read(0))];
@@ -312,7 +312,7 @@ mod tests {
         expect(&seen(0), Verdict::Linearizable);
         expect(&seen(5), Verdict::Linearizable);
         expect(&seen(6), Verdict::NotLinearizable(2));
-        // But not before it was sent, and not twice.
+        // A request with an unknown outcome cannot take effect before it was sent, or more than once.
         expect(&[call(0, 10, Read(5)), unknown(20, Write(5))], Verdict::NotLinearizable(0));
         let twice = [
             unknown(0, Swap(0, 5, None)),
@@ -332,7 +332,7 @@ mod tests {
         assert_eq!(check(&Register, &calls, 1_000), Verdict::Undecided);
     }
 
-    /// Checks the search against the definition: all orders of all subsets, on small random histories.
+    /// Compares the search with a brute-force check of every possible ordering, on small random histories.
     #[test]
     fn search_agrees_with_brute_force() {
         let mut rng = crate::environment::SeededRng::new(20_261_122);
@@ -363,7 +363,7 @@ mod tests {
         assert!(yes > 500 && no > 500, "too few cases of one kind: {yes} linearizable, {no} not");
     }
 
-    /// Brute-force implementation of the definition.
+    /// Returns true if a valid linearization exists, by trying every ordering.
     fn exists_order(calls: &[Call<Access>], linearized: &mut Vec<bool>, state: u64) -> bool {
         if calls
             .iter()

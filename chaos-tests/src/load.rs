@@ -123,7 +123,7 @@ impl Load {
                 for (token, counter) in &mut users {
                     let Some(client) = round_robin.next() else { return };
                     if client.login(token, *counter).await != Outcome::NotSent {
-                        // Whatever the answer was, the OTP counts as used (client crate, `outcome_is_unknown`).
+                        // Treat the OTP as consumed regardless of the outcome (see `outcome_is_unknown` in the client).
                         *counter = counter.saturating_add(1);
                         done.fetch_add(1, Ordering::Relaxed);
                     } else {
@@ -134,7 +134,7 @@ impl Load {
         });
     }
 
-    /// Like [`Load::logins`], but each login is repeated under its `Idempotency-Key` until it is answered.
+    /// Like `spawn_logins`, but retries each login with the same `Idempotency-Key` until it gets a response.
     pub fn retrying_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
@@ -270,7 +270,7 @@ impl Load {
         });
     }
 
-    /// Returns the number of requests with an outcome (for enrollments: acknowledged ones).
+    /// Returns the number of completed requests. Enrollments count only if they were acknowledged.
     pub fn completed(&self) -> usize {
         self.completed.load(Ordering::Relaxed)
     }

@@ -309,7 +309,7 @@ fn owner_of(peer: SocketAddr, local: SocketAddr, pids: &BTreeMap<u64, u32>) -> O
     pids.iter().find(|(_, pid)| has_open_file(**pid, &name)).map(|(node, _)| *node)
 }
 
-/// Looks for a connection in the table `/proc/net/tcp`.
+/// Returns the socket inode of a connection, given the contents of `/proc/net/tcp`.
 fn inode_of(table: &str, own: SocketAddr, other: SocketAddr) -> Option<u64> {
     let (own, other) = (hex_address(own)?, hex_address(other)?);
     table.lines().skip(1).find_map(|line| {
@@ -413,7 +413,7 @@ mod tests {
         .unwrap();
     }
 
-    /// The table as the manual page shows it, on a little-endian machine.
+    /// Uses the `/proc/net/tcp` format from the man page, with little-endian addresses.
     #[test]
     fn finds_connection_in_proc_net_tcp() {
         let table = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\

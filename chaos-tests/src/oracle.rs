@@ -16,8 +16,8 @@ pub const TIME_STEP: u64 = 30;
 /// Number of counters, or time steps around now, that are checked for repeated OTPs.
 const UNIQUE_OTP_RANGE: u64 = 200;
 
-/// Distance below which an OTP must not recur: more than the look-ahead of a login ([`crate::cluster::COUNT_WINDOW`])
-/// and the twenty time steps searched for a TOTP.
+/// Minimum number of counters between two identical OTPs. It exceeds both the HOTP look-ahead window
+/// (`COUNT_WINDOW`) and the twenty time steps searched for a TOTP.
 const REPEAT_DISTANCE: usize = 60;
 
 /// A wrong OTP must not match any counter within this distance of the expected one.
@@ -138,7 +138,7 @@ mod tests {
         }
     }
 
-    /// RFC 6238 appendix B, the SHA-1 rows, cut to the last six digits as section 1.2 derives them.
+    /// The SHA-1 test vectors from RFC 6238 appendix B, truncated to their last six digits.
     #[test]
     fn totp_follows_the_rfc() {
         for (time, otp) in [(59, "287082"), (1_111_111_109, "081804"), (20_000_000_000, "353130")] {
@@ -153,8 +153,8 @@ mod tests {
         assert!((0..2_000).all(|counter| rfc_token().otp(counter) != wrong));
     }
 
-    /// Regression: tokens in runs of a thousand had the same OTP at two counters of a window (4 and 5 with the first
-    /// seed, 6 and 53 with the second), which was reported as a replay.
+    /// Regression test: in batches of 1,000 tokens, some had the same OTP twice within a window, which was reported as
+    /// a replay (counters 4 and 5 with the first seed, 6 and 53 with the second).
     #[test]
     fn no_otp_recurs_within_a_window() {
         let window = usize::try_from(crate::cluster::COUNT_WINDOW).unwrap();

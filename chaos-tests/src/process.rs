@@ -24,7 +24,7 @@ impl Signal {
 
 /// Sends a signal to processes in one call, so that they get it at the same instant.
 pub fn signal(signal: Signal, pids: &[u32]) -> Result<()> {
-    // The shell has `kill` built in; the program of that name is not installed everywhere.
+    // Use the shell's built-in `kill`, because the standalone binary is not installed everywhere.
     let output = Command::new("bash")
         .args(["-c", r#"kill "$@""#, "bash"])
         .arg(signal.name())

@@ -19,7 +19,7 @@ use crate::test_client::TestClient;
 const RSA_KEY_BITS: usize = 2048;
 const PATH: &str = "/ttype/push";
 const PIN: &str = "1234";
-/// Never contacted, because the phone polls.
+/// A placeholder callback URL. The simulated phone polls the nodes directly and never uses it.
 const URL: &str = "https://otp.example.com/ttype/push";
 
 /// One token on a phone.

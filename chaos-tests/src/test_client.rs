@@ -24,7 +24,7 @@ impl From<&TokenRow> for TokenCounters {
 /// A list of tokens by serial.
 pub type Listing = BTreeMap<String, TokenCounters>;
 
-/// A client for one node, or for several, in which case it picks a node per request.
+/// A client that records its requests. If given several nodes, it picks one for each request.
 #[derive(Debug, Clone)]
 pub struct TestClient {
     /// The target node, or `None` if the client uses several.
@@ -71,7 +71,7 @@ impl TestClient {
         self.check(token, SentOtp::Valid(counter), token.otp(counter)).await
     }
 
-    /// Sends the OTP of a counter, and repeats it under the same `Idempotency-Key` until it is answered.
+    /// Logs in with the OTP for `counter`, retrying with the same `Idempotency-Key` until it gets a response.
     pub async fn login_with_retries(&self, token: &Token, counter: u64) -> Outcome {
         let started = self.history.now();
         let request = CheckRequest {

@@ -29,7 +29,7 @@ where
     }
 }
 
-/// Sleeps while the load continues. Used where a duration is part of the scenario.
+/// Sleeps for a fixed time. Use only if the scenario calls for a specific duration; otherwise poll with `until`.
 pub async fn pause(duration: Duration) {
     tokio::time::sleep(duration).await;
 }

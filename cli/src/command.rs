@@ -179,7 +179,7 @@ mod tests {
         check(&Cli::command());
     }
 
-    /// A wrapped example fails when copied, and a paragraph with its own line breaks would be wrapped twice.
+    /// Help footers must fit without wrapping, which would break copied examples and garble preformatted paragraphs.
     #[test]
     fn help_footers_fit_80_columns() {
         fn check(command: &clap::Command) {

@@ -1,6 +1,6 @@
 //! The `tessera` binary: server, development cluster, and command-line tool for operators and administrators.
 //!
-//! `server` and `dev` are the composition root; every other command is a client of the HTTP API. Only
+//! `server` and `dev` start nodes; every other command is a client of the HTTP API. Only
 //! `output.rs` prints. Start reading at `command.rs`, which has one line per command.
 
 mod command;
@@ -9,8 +9,7 @@ mod output;
 
 use std::process::ExitCode;
 
-/// A login makes several hundred small allocations across threads, which take a seventh of the CPU time with
-/// the C library's allocator.
+/// A login makes several hundred small allocations. With the system allocator they take about 14% of the CPU time.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -19,7 +18,7 @@ fn main() -> ExitCode {
     match command::run(cli) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // After Ctrl-C there is nothing to explain.
+            // Do not print an error message after Ctrl-C.
             if !error.is::<exit::Interrupted>() {
                 output::error(&exit::explain(&error));
             }

@@ -145,7 +145,7 @@ pub(crate) fn table(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>
     show(&lay_out(header, rows, Table::fit_to_width));
 }
 
-/// Like [`table()`], but the last column holds long text, which moves below its row on a narrow terminal.
+/// Like [`table()`], but on a narrow terminal the last column's text is printed underneath each row.
 pub(crate) fn table_with_long_text(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
     show(&lay_out(header, rows, Table::fit_with_text_below));
 }

@@ -47,12 +47,12 @@ pub struct ClusterStatus {
     /// All nodes known to the responding node.
     #[serde(default)]
     pub nodes: Vec<NodeStatus>,
-    /// The format level the cluster writes.
+    /// The data format version that the cluster currently writes.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub format_level: Option<i64>,
 }
 
-/// The cluster status with further details. Unlike [`ClusterStatus`], it may gain fields.
+/// The cluster status plus warnings and zones. Unlike [`ClusterStatus`], future versions may add fields to it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct ClusterReport {
@@ -60,7 +60,7 @@ pub struct ClusterReport {
     pub status: ClusterStatus,
     /// Issues such as low disk space, clock skew, or a zone with a majority of the voters.
     pub warnings: Vec<String>,
-    /// The zones of the reachable nodes that have one, by [`NodeStatus::id`].
+    /// The zone of each reachable node, keyed by [`NodeStatus::id`]. Nodes without a zone are omitted.
     pub zones: BTreeMap<String, String>,
 }
 
@@ -160,7 +160,7 @@ struct LeaveReply {
 /// Membership changes. These calls need an administrator session and return once the change has started; use
 /// [`Client::cluster_status`] to follow its progress.
 impl Client {
-    /// Creates an id and a token for a node that is to join or replace a member (`/cluster/token`).
+    /// Allocates a node id and join token for a new or replacement node (`/cluster/token`).
     ///
     /// # Errors
     /// Transport errors, or rejection by the server.
@@ -185,8 +185,8 @@ impl Client {
         self.post("/cluster/remove", &[("node", &node.to_string())]).await.map(drop)
     }
 
-    /// Removes the node that receives the request, which then stops (`/cluster/leave`); returns its id. Use a client that has
-    /// only the URL of that node.
+    /// Removes and shuts down the node that receives the request (`/cluster/leave`), and returns its id. The client
+    /// should be configured with that node's URL only.
     ///
     /// # Errors
     /// Same as [`Client::cluster_remove`].
@@ -195,8 +195,8 @@ impl Client {
         Ok(leaving.node)
     }
 
-    /// Transfers leadership to a member (`/cluster/transfer`) and waits until it leads. Returns the elapsed
-    /// time in milliseconds.
+    /// Transfers leadership to a member (`/cluster/transfer`) and waits for the transfer to complete. Returns the
+    /// elapsed time in milliseconds.
     ///
     /// # Errors
     /// Transport errors, or rejection by the server.

@@ -9,10 +9,10 @@ use crate::lenient;
 /// The reply to `/cluster/keys`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct KeyStatus {
-    /// The key that seals new secrets.
+    /// The id of the key used to encrypt new secrets.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub current: Option<i64>,
-    /// Number of secrets still sealed under another key.
+    /// Number of secrets that have not yet been re-encrypted with the current key.
     #[serde(default)]
     pub stale: u64,
     /// All keys that a node holds or that stored data depends on.
@@ -38,7 +38,7 @@ pub struct KeyState {
     /// Number of PIN hashes created with this key.
     #[serde(default)]
     pub pins: u64,
-    /// Whether the cluster stores the PIN key derived from this key, so that the PIN hashes work without it.
+    /// Whether the derived PIN key is stored in the cluster. If so, PINs can be verified without this cluster key.
     #[serde(default)]
     pub pin_key_stored: bool,
     /// Whether any stored data depends on this key.

@@ -56,7 +56,7 @@ pub struct ChainFault {
 pub struct HistoryCheck {
     /// Node id.
     pub node: u64,
-    /// The last row that retention removed.
+    /// The last row deleted by the retention policy.
     pub anchor: ChainPlace,
     /// The newest row according to the replicated state.
     pub head: ChainPlace,
@@ -65,7 +65,7 @@ pub struct HistoryCheck {
     /// Number of valid signatures among the rows just verified.
     #[serde(default)]
     pub signatures: u64,
-    /// The last row covered by one of those signatures, or 0 if there is none.
+    /// The last row covered by a signature that this call verified, or 0 if there is none.
     #[serde(default)]
     pub signed: u64,
     /// The problem found after the last verified row, if any.
@@ -88,7 +88,7 @@ impl Client {
         let path = "/cluster/compare";
         let limit = limit_seconds.to_string();
         let parameters = [("limit", limit.as_str())];
-        // Creating a second checkpoint is harmless.
+        // Safe to retry: at worst, an extra checkpoint is created.
         let request = Request { retry: Retry::Safe, ..Request::post(path, Payload::Parameters(&parameters)) };
         parse_value(path, &self.transport().send(&request).await?)
     }

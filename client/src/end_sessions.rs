@@ -10,11 +10,11 @@ use crate::user::UserRef;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct EndedSessions {
-    /// The number of sessions in the portal and at `/userservice`.
+    /// The number of revoked self-service portal and `/userservice` sessions.
     pub sessions: u32,
     /// The number of links that the user had created.
     pub links: u32,
-    /// Whether the user is eligible for administrator sessions, which were then revoked too.
+    /// True if the user can log in as an administrator, in which case those sessions were revoked too.
     pub administrator: bool,
 }
 

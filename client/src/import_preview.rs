@@ -7,7 +7,7 @@ use crate::error::ClientError;
 use crate::transport::{Payload, Request};
 use crate::user::{ImportedUsers, UserRow};
 
-/// One of the first tokens in a file, as the server parsed it.
+/// A sample token from the start of an import file, as parsed by the server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

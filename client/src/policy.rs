@@ -75,7 +75,7 @@ pub struct PolicyQuestion {
 /// The result of evaluating policies against a [`PolicyQuestion`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PolicyAnswer {
-    /// Whether a policy with the action applies, or the scope is not restricted.
+    /// True if a policy grants the action or the scope is unrestricted.
     pub allowed: bool,
     /// The policies that apply.
     pub policies: Vec<Policy>,
@@ -114,8 +114,7 @@ impl Client {
         self.fetch_text("/system/getPolicy", &parameters).await
     }
 
-    /// Creates or replaces a policy (`/system/setPolicy`). `enforce` skips the check against locking out
-    /// administrators.
+    /// Creates or replaces a policy (`/system/setPolicy`). `enforce` skips the administrator lockout check.
     ///
     /// # Errors
     /// Transport and API errors; -311 with the reason if the policy is rejected.
@@ -162,7 +161,7 @@ impl Client {
     /// Imports a policy file atomically (`/system/importPolicy`), and returns the number of policies.
     ///
     /// # Errors
-    /// Transport and API errors; -311 with the reason if one of them is rejected.
+    /// Transport and API errors; -311 with the reason if any policy is rejected.
     pub async fn import_policies(&self, file_name: &str, content: &[u8]) -> Result<u64, ClientError> {
         let path = "/system/importPolicy";
         let text = self.upload(path, &[], file_name, content).await?;

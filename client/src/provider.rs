@@ -116,8 +116,8 @@ impl Client {
         reply.expect_true()
     }
 
-    /// Makes a provider the default, used when no policy names another (`/system/setDefaultProvider`). Returns the reason if
-    /// the server refuses.
+    /// Sets the provider to use when no policy selects one (`/system/setDefaultProvider`). If the server refuses, the
+    /// inner error contains the reason.
     pub async fn set_default_provider(
         &self,
         sends: ProviderType,

@@ -49,7 +49,7 @@ impl Session {
         self.csrf_token.expose()
     }
 
-    /// Returns true if both sessions have the same cookie, meaning that neither is a renewal of the other.
+    /// Returns true if both sessions have the same cookie. A renewed session differs from the original.
     pub fn is_same(&self, other: &Self) -> bool {
         self.access_token.expose() == other.access_token.expose()
     }

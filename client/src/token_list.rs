@@ -17,7 +17,7 @@ pub struct ShowRequest {
     pub serial: Option<String>,
     /// Owner: a login, or a pattern with `*`.
     pub user: Option<String>,
-    /// The realm of `user` if that is a login; otherwise filters by the tokens' realms.
+    /// If `user` is a literal login name, the realm to look it up in. Otherwise, filters tokens by realm.
     pub realm: Option<String>,
     /// A string to search for across several columns.
     pub filter: Option<String>,
@@ -67,7 +67,7 @@ pub struct TokenRow {
     /// Additional data of the token: JSON text, or an object if requested.
     #[serde(rename = "LinOtp.TokenInfo")]
     pub info: Value,
-    /// Resolver-specific id of the owner's resolver.
+    /// The id that the owner's resolver reports for itself. Its format depends on the resolver type.
     #[serde(rename = "LinOtp.IdResolver", deserialize_with = "lenient::string")]
     pub resolver_id: String,
     /// Specification of the owner's resolver.
@@ -179,7 +179,7 @@ impl Client {
         let found = self.fetch_token_page(request, realms).await;
         let needs_fallback = match &found {
             Ok(page) => page.rows.is_empty(),
-            // A page past the last one is an error, even if there are no pages at all.
+            // The server rejects an out-of-range page number even if the result is empty.
             Err(ClientError::Api { .. }) => request.page.is_some_and(|page| page > 1),
             Err(_) => false,
         };

@@ -95,7 +95,7 @@ impl<'a> Request<'a> {
 
 struct Node {
     url: String,
-    /// The node is tried last until this time, in milliseconds since `Transport::started`.
+    /// Until this time (milliseconds since `Transport::started`), the node is last in the failover order.
     backoff_until: AtomicU64,
 }
 
@@ -160,8 +160,7 @@ impl Transport {
                 in_flight.push(send_to(index));
             }
             try_next = true;
-            // A frozen node keeps the connection open without responding. Keep waiting for it too: it may
-            // still respond first.
+            // The node may be frozen, so also try the next one. Keep the first request open in case it completes.
             let completed = match order.len() {
                 0 => in_flight.next().await,
                 _ if reply_started.load(Ordering::Relaxed) => in_flight.next().await,

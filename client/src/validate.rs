@@ -31,8 +31,8 @@ pub struct CheckRequest {
     pub data: Option<String>,
     /// Address of the machine the user logs in to (`client`; used if the server trusts the caller).
     pub client: Option<String>,
-    /// Makes retries safe on servers that support the header; see the crate documentation. Use a new key for
-    /// each login attempt.
+    /// Sent as the `Idempotency-Key` header, which makes retries safe on servers that support it (see the crate
+    /// documentation). Use a new key for each login attempt.
     pub idempotency_key: Option<String>,
     /// Additional parameters, sent as given.
     pub extra: Vec<(String, String)>,
@@ -93,7 +93,7 @@ pub enum Verdict {
     },
     /// Authentication failed.
     Rejected {
-        /// `detail.error`, if the policy `detail_on_fail` sends it.
+        /// The value of `detail.error`, which the server sends if the `detail_on_fail` policy applies.
         reason: Option<String>,
     },
     /// The server issued a challenge that the user must answer.

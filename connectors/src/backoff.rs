@@ -1,6 +1,6 @@
 //! Temporarily blocks servers after failures: [`tessera_core::backoff`] driven by this node's clock.
 //!
-//! Reachability is a property of the node, so none of this is replicated.
+//! A server may be reachable from one node but not from another, so this state is not replicated.
 //!
 //! Skipping a failed server keeps other requests from waiting for its timeout.
 
@@ -25,7 +25,7 @@ impl Default for Backoff {
 }
 
 impl Backoff {
-    /// Calls `f` with the backoff state and with `now` converted to its time base.
+    /// Calls `f` with the backoff state and with `now` expressed as milliseconds since `started`.
     pub(crate) fn with_state<T>(&self, now: Instant, f: impl FnOnce(&mut Rule, UnixMillis) -> T) -> T {
         let elapsed = now.saturating_duration_since(self.started).as_millis();
         let now = UnixMillis(u64::try_from(elapsed).unwrap_or(u64::MAX));

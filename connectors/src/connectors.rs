@@ -282,7 +282,7 @@ impl Connectors {
         Ok(resolver)
     }
 
-    /// Opens a resolver. With `must_work`, it has to be usable now; otherwise it may recover later.
+    /// Opens a resolver. If `must_work` is set, fails unless the resolver is usable right away.
     async fn open(
         &self,
         requested: &ResolverRef,

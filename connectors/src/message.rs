@@ -52,7 +52,7 @@ fn refused(problem: impl std::fmt::Display) -> ProviderError {
     ProviderError::Refused(problem.to_string())
 }
 
-/// A failed delivery, as it is logged.
+/// The error that is logged when a message cannot be delivered.
 #[derive(Debug, thiserror::Error)]
 pub enum DeliveryError {
     /// A provider was reachable but rejected the message.
@@ -100,14 +100,14 @@ impl Messenger {
         let deadline = Instant::now() + Duration::from_secs(DELIVERY_SECONDS);
         let mut route =
             Failover::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
-        // Only SMS can have several providers. A sole provider is always tried.
+        // Only SMS can have several providers. If there is just one, it is tried even after recent failures.
         let unshared = Backoff::default();
         let backoff = if message.channel == Channel::Sms { &self.backoff } else { &unshared };
         let mut next = backoff.with_state(now(), |state, now| route.begin(state, now));
         let mut last_error = String::new();
         let mut left = u32::try_from(message.providers.len()).unwrap_or(u32::MAX).max(1);
         loop {
-            // Only unavailable providers are reported to the route, so it ends only when none is left.
+            // Any result other than "unavailable" returns early, so the route ends only when no provider is left.
             let NextStep::Try(name) = next else {
                 return Err(DeliveryError::NoneReachable {
                     channel: message.channel.name(),

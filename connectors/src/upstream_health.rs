@@ -39,9 +39,9 @@ pub(crate) struct ServerKey {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ServerReply<T> {
-    /// An accept, which is final immediately.
+    /// The server accepted the OTP. This result is final.
     Accept(T),
-    /// A reject, which is final unless an earlier server accepts.
+    /// The server rejected the OTP. This result is final unless a server that was tried earlier still accepts it.
     Reject(T),
     /// An inconclusive reply; the next server is tried.
     Inconclusive(T),
@@ -268,7 +268,7 @@ mod tests {
         assert_eq!((is_short(&[&a], 39), health.down_count(after(39))), (false, 1));
     }
 
-    /// Otherwise one token with a wrong secret would slow down all others.
+    /// If the key omitted the secret, one token with a wrong secret would slow down logins for all other tokens.
     #[test]
     fn server_key_includes_the_secret() {
         let health = ServerHealth::default();

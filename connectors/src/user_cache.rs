@@ -13,7 +13,7 @@ use tessera_core::user::{ResolverSpec, UserEntry};
 
 /// Limit on entries. When it is reached, the cache is cleared.
 const USERS_MAX: usize = 100_000;
-/// Memory limit. An LDAP user can have thousands of groups, and one entry per spelling of the login.
+/// Memory limit. An LDAP user can have thousands of groups and is cached once for each spelling of the login name.
 const BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Approximate overhead per entry and per string, in bytes.
 const ENTRY_OVERHEAD: usize = 400;

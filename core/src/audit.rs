@@ -15,7 +15,7 @@ use crate::time::UnixMillis;
 /// An audit log row. Its number and its position in the hash chain are assigned when it is applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRowOf<Text> {
-    /// When the request was decided.
+    /// The time at which the request was processed.
     pub at: UnixMillis,
     /// Request path without the leading slash.
     pub action: Text,

@@ -26,7 +26,7 @@ pub trait Request: Send + Sync {
     /// Whether the request fetches long lists from resolvers and so needs a longer timeout.
     const SLOW: bool = false;
 
-    /// Maximum number of questions per request. The limit guarantees termination.
+    /// Maximum number of external queries (`Question`s) per request. The limit guarantees that the request terminates.
     const QUESTIONS_MAX: usize = 512;
 
     /// The system right that an administrator needs. Requests check realm-level rights themselves.
@@ -41,7 +41,7 @@ pub trait Request: Send + Sync {
         None
     }
 
-    /// Adjusts the reply after a message could not be delivered and its challenge was removed.
+    /// Updates the reply when message delivery has failed and the corresponding challenge has been removed.
     fn on_delivery_failure(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
         let _ = challenge;
         reply
@@ -72,13 +72,13 @@ pub struct Context<'a> {
     pub verified: Option<LoginSubject>,
     /// Whether the decision is committed; see [`Self::skip_commit`].
     pub(crate) commits: bool,
-    /// Set if a resolver did not respond. A user who appears to be unknown or to have no token may exist there.
+    /// Set if a resolver did not respond, in which case "unknown user" and "no token" results are unreliable.
     pub resolver_unavailable: bool,
     /// Overrides the client address that policies see, for simulating another user's login.
     pub(crate) simulated_client: Option<String>,
-    /// The self-service session that makes the request. Its own token changes do not revoke it.
+    /// The self-service session that sent the request. It stays valid when this request changes the user's tokens.
     pub(crate) session: Option<Key>,
-    /// Questions to ask concurrently with the one that stopped the decision.
+    /// Additional questions to run concurrently with the one that the decision is waiting for.
     pub(crate) concurrent_questions: Vec<Question>,
 }
 

@@ -153,7 +153,7 @@ pub fn decide_dyn(
     Step::Done(finish(cx, reply, meta.is_audited))
 }
 
-/// Enforces size limits, except on the node's own requests, which have no client. Those only rewrite stored data, and
+/// Enforces size limits, except on internal requests (those without a client). They only rewrite stored data, and
 /// rejecting one would block an upgrade or key rotation.
 fn check_sizes(cx: &Context<'_>) -> Result<(), Stop> {
     if cx.facts.caller.client.is_empty() { Ok(()) } else { Ok(size_limits::check_writes(&cx.view)?) }
@@ -166,7 +166,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     }
     let Context { mut view, facts, audit, rows, history, effects, subjects, .. } = cx;
     if view.writes_sealed() {
-        // Conflict with a concurrent key rotation, so that no secret is ever encrypted with a retired key.
+        // This read makes the transaction conflict with a key rotation, so no secret is encrypted with a retired key.
         view.read(&key_rotation::key_check());
     }
     let rows = audited.then_some(audit).into_iter().chain(rows);

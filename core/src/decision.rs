@@ -48,7 +48,7 @@ pub enum LoginSubject {
 pub enum Effect {
     /// Delivers a message. The node then runs [`crate::decide::messages::outbox::FinishDelivery`].
     Deliver(Box<OutgoingMessage>),
-    /// Wait for the outcome of this challenge's message, which an earlier attempt of the same request has already sent.
+    /// Waits for the delivery result of a challenge message that an earlier attempt of this request already sent.
     Await(TransactionId),
 }
 

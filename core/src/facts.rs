@@ -42,7 +42,7 @@ pub struct Caller {
     pub client: String,
     /// Host name of this node.
     pub server: String,
-    /// The request's label in the audit log, usually its path. No rule may depend on it.
+    /// The request's label in the audit log, usually its URL path. Decision logic must not depend on it.
     pub action: String,
     /// The administrator, on calls that need one.
     pub administrator: Option<Administrator>,
@@ -50,7 +50,7 @@ pub struct Caller {
     pub session: Option<AdminSession>,
     /// Identifies the request in logs, the reply and the audit log. Empty for internal requests.
     pub request_id: String,
-    /// Whether the request was not UTF-8 and was read as Latin-1, which may be wrong.
+    /// True if the request was invalid UTF-8 and was decoded as Latin-1 instead, so its text may be garbled.
     pub latin1: bool,
 }
 
@@ -184,7 +184,7 @@ pub enum Question {
         resolver: ResolverRef,
         /// The user IDs, in order.
         user_ids: Vec<UserId>,
-        /// The page of tokens that these users own, kept so that the search need not be repeated.
+        /// The token list page that needs these users. Carried along so that the token search is not repeated.
         page: Option<Arc<SerialPage>>,
     },
     /// Fetches a value that changes whenever the user's password does.

@@ -49,16 +49,16 @@ pub enum Role {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Field {
-    /// The parameter name. In a provider's settings, a dot separates an object from its member.
+    /// The parameter name. Nested provider settings use dot notation.
     pub key: &'static str,
     pub value_type: FieldType,
     /// Whether the field must be given, and its default.
     pub presence: Presence,
     /// The field's role, if other resolver or provider types have an equivalent field.
     pub role: Option<Role>,
-    /// Whether most installations leave the field alone: forms collapse it and the CLI does not prompt for it.
+    /// Whether the field is rarely changed. Forms collapse such fields, and the CLI does not prompt for them.
     pub is_advanced: bool,
-    /// Whether the field determines who can read a provider's secrets: the server, the route to it, or TLS.
+    /// Whether changing the field could leak the provider's secrets, as with the server address, proxy or TLS settings.
     pub is_destination: bool,
     pub label: &'static str,
     /// An explanation or example; may be empty.

@@ -42,7 +42,7 @@ pub struct Row {
     pub identity: Option<Box<YubikeyIdentity>>,
 }
 
-/// A Yubikey's public ID. The short serial contains only its first bytes.
+/// A Yubikey's full public ID. The default (short) serial is derived from only the first bytes of this ID.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct YubikeyIdentity {
     /// The modhex prefix of each OTP.

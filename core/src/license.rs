@@ -186,7 +186,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::test_state::TestState;
 
-    /// Builds a file with these entries plus a fixed set.
+    /// Builds a license file that contains `entries` in addition to some standard entries.
     pub(crate) fn file(entries: &str) -> String {
         format!(
             "{BEGIN}\ncomment=a\nissuer=b\nlicensee=c\nlicense-number=1\naddress=d\ncontact-name=e\n\

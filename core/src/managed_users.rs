@@ -138,7 +138,7 @@ impl Default for UserFileFormat {
 /// Why a file cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
-    /// Parsing stopped early, because each row takes about a kilobyte of memory.
+    /// The file is too large. Parsing stops at the limit, because each row takes about a kilobyte of memory.
     #[error(
         "the file has more than {ROWS_MAX} rows or {FIELDS_MAX} fields, far more than a managed resolver holds: \
          use a database instead"
@@ -151,15 +151,15 @@ pub enum FileError {
     /// Two lines have the same id or login.
     #[error("line {line}: duplicate {field}")]
     Duplicate {
-        /// The second line.
+        /// The line number of the second occurrence.
         line: usize,
         /// `userid` or `username`. The value is omitted because it could be a password if the columns are mixed up.
         field: &'static str,
     },
-    /// The rest of the file would be parsed as one field.
+    /// A quote is never closed, so the rest of the file would be parsed as one field.
     #[error("line {0}: unclosed quote")]
     OpenQuote(usize),
-    /// Skipping the row instead would delete that user.
+    /// A row lacks a required field. It cannot be skipped, because the import would then delete that user.
     #[error("line {line}: missing {field}")]
     Incomplete {
         line: usize,
@@ -179,7 +179,7 @@ pub enum FileError {
         /// `userid` or `username`.
         field: &'static str,
     },
-    /// The missing digits are lost.
+    /// A spreadsheet rounded the value, and the original digits cannot be recovered.
     #[error("line {line}: a spreadsheet has rounded the {field}: format the column as text")]
     Rounded { line: usize, field: &'static str },
     /// The file has content but no users.
@@ -481,7 +481,7 @@ mod tests {
         );
     }
 
-    /// Covers spreadsheet exports, CR line endings and HR column names.
+    /// Covers spreadsheet exports, CR line endings and the column names used by HR systems.
     #[test]
     fn parses_all_csv_dialects() {
         let expected = [

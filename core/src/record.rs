@@ -79,19 +79,19 @@ pub enum Key {
     ReportFloors,
     /// An API key, keyed by name.
     ApiKey(AdminLogin),
-    /// The completed data migrations. Format level 2.
+    /// The completed data migrations. Requires format level 2.
     Upgrades,
-    /// A user's session or link, keyed by a hash of its secret. Format level 4.
+    /// A user's session or link, keyed by a hash of its secret. Requires format level 4.
     Session(Arc<str>),
-    /// A RADIUS client. Format level 4.
+    /// A RADIUS client. Requires format level 4.
     RadiusClient(RadiusClientName),
     /// A cached login, identified by a keyed hash of the client and the credential. Requires format level 4.
     CachedLogin(Arc<str>),
-    /// The login that opened a transaction, keyed by the root transaction ID. Format level 5.
+    /// The login that opened a transaction, keyed by the root transaction ID. Requires format level 5.
     ChallengeOrigin(TransactionId),
-    /// A user's recent messages and prompts, by [`Owner::key_text`] or an unassigned token's serial. Format level 5.
+    /// Message rate-limit state, keyed by [`Owner::key_text`] or an unassigned token's serial. Requires format level 5.
     Quota(Arc<str>),
-    /// When an administrator was last signed out everywhere. Format level 5.
+    /// The last time that all of an administrator's sessions were revoked. Requires format level 5.
     SignedOut(Arc<str>),
 }
 
@@ -146,9 +146,9 @@ pub enum IndexKey {
     /// Undelivered messages.
     Outbox,
     ApiKeys,
-    /// Tokens by authenticator credential ID. Format level 4.
+    /// Tokens by authenticator credential ID. Requires format level 4.
     TokensWithCredential(Arc<str>),
-    /// The sessions and links of one user. Format level 4.
+    /// The sessions and links of one user. Requires format level 4.
     SessionsOfOwner(Owner),
 }
 

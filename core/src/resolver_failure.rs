@@ -69,7 +69,7 @@ impl FailureCause {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct ResolverFailure {
-    /// The category, which determines the advice to give.
+    /// The category of the failure, which determines the troubleshooting hint shown to administrators.
     pub cause: FailureCause,
     /// The details. Never contains a password.
     pub message: String,

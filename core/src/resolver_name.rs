@@ -93,7 +93,7 @@ pub const ADMIN_REALM: &str = "linotp_admins";
 
 /// Returns true if a resolver is for Active Directory, whose disabled and expired accounts must not log in.
 ///
-/// The definition stores no such type, so Active Directory is recognised by the attributes that only it has.
+/// The definition has no flag for this, so it is detected from attribute names specific to Active Directory.
 #[must_use]
 pub fn is_active_directory(definition: &ResolverV1) -> bool {
     const ATTRIBUTES: [&str; 3] = ["objectGUID", "sAMAccountName", "userPrincipalName"];

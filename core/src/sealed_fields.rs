@@ -123,7 +123,7 @@ impl Record {
             | Self::Quota(_)
             | Self::SignedOut(_)
             | Self::Upgrades(_) => None,
-            // A reply uses the same kind of hash, but expires after a minute.
+            // Stored replies also contain a `PinHash`, but can be ignored because they expire after a minute.
             Self::Reply(_) => None,
         }
     }

@@ -292,7 +292,7 @@ impl Keyring {
         self.add_pin_key(id, &pin);
     }
 
-    /// Adds the PIN key of a cluster key that is no longer needed.
+    /// Adds the PIN key of a retired cluster key, so that existing PIN hashes can still be verified.
     pub fn add_pin_key(&mut self, id: KeyId, bytes: &[u8; 32]) {
         self.pins.insert(id, PinKey { bytes: Zeroizing::new(*bytes), mac: keyed_mac(bytes) });
     }

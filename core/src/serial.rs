@@ -12,7 +12,7 @@ pub const LENGTH_MAX: usize = 40;
 
 /// Minimum combined length of the sequence number and the random digits.
 const SUFFIX_LEN: usize = 8;
-/// The suffix length for phone tokens. If pairings share a key, the serial is their only secret.
+/// The suffix length for phone tokens. These serials must be unguessable, because pairings may share a key.
 const PHONE_SUFFIX_LEN: usize = 24;
 
 /// Number of random suffixes to try before incrementing the sequence number.
@@ -39,7 +39,7 @@ pub fn generate(
 ) -> Result<Serial, Refusal> {
     let prefix =
         prefix.filter(|prefix| !prefix.is_empty()).unwrap_or(token_type.rules().profile().serial_prefix);
-    // The count is only a hint, so it is not a precondition. Only the check for a free serial is.
+    // The count is only a starting point, so read it without adding a precondition. Uniqueness is checked below.
     let tokens = view.unrecorded().index_len(&IndexKey::TokensOfType(token_type));
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
     let has_phone = matches!(token_type, TokenType::Qr | TokenType::Push);

@@ -151,7 +151,7 @@ impl Settings {
         self.text(key).and_then(parse_duration).unwrap_or(fallback)
     }
 
-    /// Returns a boolean setting for which only `true` is true, ignoring case.
+    /// Returns a boolean setting that is enabled only by the word `true` (case-insensitive), not by `1` or `yes`.
     fn literal_true(&self, key: &str, fallback: bool) -> bool {
         self.text(key).map_or(fallback, |text| text.trim().eq_ignore_ascii_case("true"))
     }
@@ -189,7 +189,7 @@ impl Settings {
         self.number("DefaultOtpLen", 6)
     }
 
-    /// `DefaultResetFailCount`: the literal `True` resets the fail counter on manual counter increments.
+    /// `DefaultResetFailCount`: if set to `True`, manually incrementing a token's counter resets its fail counter.
     #[must_use]
     pub fn resets_fail_count(&self) -> bool {
         self.text("DefaultResetFailCount") == Some("True")
@@ -214,7 +214,7 @@ impl Settings {
         self.flag("PrependPin", true)
     }
 
-    /// `AutoResync`: two consecutive values beyond the window resynchronise a token.
+    /// `AutoResync`: whether two consecutive OTPs beyond the look-ahead window resynchronize a token.
     #[must_use]
     pub fn resyncs_automatically(&self) -> bool {
         self.flag("AutoResync", false)
@@ -358,7 +358,7 @@ impl Settings {
         self.text("RADIUS_NAS_IDENTIFIER").unwrap_or("LinOTP")
     }
 
-    /// `RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR`: whether every RADIUS server must send the attribute.
+    /// `RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR`: whether all replies from RADIUS servers need a Message-Authenticator.
     #[must_use]
     pub fn requires_message_authenticator(&self) -> bool {
         self.text("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR").is_some_and(|word| parse_auto(word) != Some(false))
@@ -415,7 +415,7 @@ pub(crate) fn parse_switch(text: &str) -> Option<bool> {
     }
 }
 
-/// Parses an option that is either enabled (true) or `auto` or empty (false). Returns `None` for any other value.
+/// Returns `Some(true)` if the option is enabled, `Some(false)` if it is `auto` or empty, and `None` otherwise.
 pub(crate) fn parse_auto(text: &str) -> Option<bool> {
     if text.trim().is_empty() || text.trim().eq_ignore_ascii_case("auto") {
         return Some(false);

@@ -119,7 +119,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         Record::ChallengeOrigin(origin) => {
             visit("calling_station_id", origin.station.as_deref().map_or(0, str::len), LINE_MAX);
         }
-        // These contain only numbers, hashes and strings that are limited at their source.
+        // These records need no check: they hold only numbers, hashes and strings whose length is limited elsewhere.
         Record::Admin(_)
         | Record::Revocation(_)
         | Record::ClusterSecret(_)

@@ -62,7 +62,7 @@ impl DateTime {
     /// Converts a timestamp, discarding the milliseconds.
     #[must_use]
     pub fn of(instant: UnixMillis) -> Self {
-        // `jiff` ends at the year 9999. The calendar repeats every 400 years, so a later instant keeps its real year.
+        // `jiff` only supports years up to 9999. The calendar repeats every 400 years, so split off whole cycles first.
         const CYCLE_MILLIS: u64 = 146_097 * 86_400_000;
         let time = UnixMillis(instant.0 % CYCLE_MILLIS).civil();
         let [month, day, hour, minute, second] =

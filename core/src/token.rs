@@ -167,7 +167,7 @@ pub trait TokenRules: Sync {
         Ok(false)
     }
 
-    /// Returns the token paired with a phone. Fails if it is already paired or the type does not support pairing.
+    /// Pairs the token with a phone and returns the updated token. Fails if it is already paired or cannot be paired.
     fn pair(&self, cx: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
         let _ = (cx, token, paired);
         Err(Refusal::Unsupported { operation: "pair", token_type: self.profile().name }.into())
@@ -306,7 +306,7 @@ impl dyn TokenRules {
     }
 }
 
-/// A corrupt token causes a refusal. A missing cluster key is a fault of this node, which must then not reply.
+/// Maps a corrupt token to a refusal, and a missing cluster key to a node fault, so that the node does not reply.
 impl From<TokenError> for Stop {
     fn from(cause: TokenError) -> Self {
         match cause {

@@ -45,9 +45,9 @@ pub struct Txn {
 /// transaction is retried under the same ID and applied at most once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TxnId {
-    /// The session, assigned by the replicated state.
+    /// The Raft client session ID, allocated by the state machine.
     pub session: u64,
-    /// Counts the session's transactions from 1.
+    /// The transaction's sequence number within the session, starting at 1.
     pub sequence: u64,
 }
 

@@ -131,8 +131,8 @@ pub struct UserEntry {
     /// Attributes by LinOTP's field names (`username`, `userid`, `description`, `email`, `givenname`, `surname`,
     /// `phone`, `mobile`, …); absent ones are empty strings.
     pub attributes: BTreeMap<String, String>,
-    /// All values of multi-valued attributes, in a stable order; `attributes` holds one of each. Also holds unmapped
-    /// attributes that a policy needs.
+    /// All values of each multi-valued attribute, in a stable order (`attributes` holds only one value per attribute).
+    /// Also includes unmapped attributes that policies need.
     pub multi_valued: BTreeMap<String, Vec<String>>,
     /// Whether the resolver ignores the case of logins.
     pub ignores_case: bool,

@@ -92,7 +92,7 @@ impl<'a> View<'a> {
         members
     }
 
-    /// Makes an index a precondition without listing its members, which may be a million.
+    /// Adds an index to the preconditions without loading its members, since there may be a million of them.
     pub(crate) fn depend_on(&mut self, index: IndexKey) {
         let revision = self.state.index_revision(&index);
         self.reads.insert(Dependency::Index(index), (revision, None));

@@ -27,7 +27,7 @@ use crate::node::Node;
 use crate::run::RunError;
 pub use tessera_raft::history::SearchResult;
 
-/// Largest search result, about 1 MB of row numbers, that may be held for a long time without a permit.
+/// Long-lived search results with more rows than this (about 1 MB of row numbers) require a permit.
 const LONG_LIST_ROWS: u64 = 100_000;
 /// The audit actions for backups from the CLI and from the admin UI.
 const BACKUP_ACTIONS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
@@ -37,14 +37,14 @@ pub enum SearchError {
     /// The cluster is unavailable, or this node is still missing rows.
     #[error(transparent)]
     Run(#[from] RunError),
-    /// The rows cannot be read, or not in the requested order.
+    /// The rows could not be read, or could not be sorted in the requested order.
     #[error("failed to search the audit log")]
     History(#[from] HistoryError),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuditLogRow {
-    /// Increasing but not contiguous, because reports and signatures are rows in the same chain.
+    /// The row number. Numbers increase but have gaps, because reports and signatures share the same hash chain.
     pub number: u64,
     pub row: AuditRowV1,
     /// Whether a later signature, or the replicated chain head, proves that the row is unchanged.

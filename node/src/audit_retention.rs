@@ -29,7 +29,7 @@ const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
 /// Rows removed by one transaction.
 const TRIM_BATCH_ROWS: u64 = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
-/// Rows kept however full the disk is, about 300 MB. At this size, the audit log is not what fills the disk.
+/// Minimum number of rows (about 300 MB) to keep when disk space is low. Pruning further would free little space.
 const RETAINED_ROWS_MIN: u64 = 1_000_000;
 /// Rows read at once.
 const READ_BATCH_ROWS: usize = 1000;
@@ -85,7 +85,7 @@ fn low_disk_row_limit(node: &Node, before: Option<u64>) -> Option<u64> {
 }
 
 fn row_limit(space: DiskSpace, rows: u64) -> u64 {
-    // Up to a tenth more may accumulate before rows are removed.
+    // The log may exceed the limit by up to 10% before it is pruned.
     let rows = if space.free < space.total / 20 { rows - rows / 10 } else { rows };
     rows.max(RETAINED_ROWS_MIN)
 }
@@ -143,8 +143,8 @@ impl Limits {
         self.removed.map_or(0, |(number, _)| number)
     }
 
-    /// Returns the last row beyond the row limit. A tenth more may accumulate, so that not every new row removes an old
-    /// one.
+    /// Returns the last row to remove under the row limit. The log may exceed the limit by 10%, so that rows are
+    /// removed in batches.
     fn count_cutoff(&self) -> Option<u64> {
         let saved = self.retention.rows?;
         let last = self.head.saturating_sub(saved);

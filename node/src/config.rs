@@ -30,7 +30,7 @@ use crate::tls::TlsFiles;
 /// Larger files are rejected.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// All keys, with the type used to parse their environment variables.
+/// Every configuration key, with the type used to parse its environment variable.
 const KEYS: &[(&str, ValueType)] = &[
     ("node.id", ValueType::Number),
     ("node.id_file", ValueType::Text),
@@ -105,7 +105,7 @@ const CONTROLLERS: [&str; 15] = [
     "validate",
 ];
 
-/// Requests must not wait forever for the cluster, nor time out before an election has finished.
+/// The allowed range for the commit timeout: long enough to outlast an election, but still bounded.
 const COMMIT_TIMEOUT_MS: std::ops::RangeInclusive<u64> = 500..=60_000;
 
 #[derive(Clone, Debug)]

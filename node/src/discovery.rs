@@ -37,7 +37,7 @@ impl Discovery {
         Ok(Self { store, temp_dir: dir.to_owned(), peers })
     }
 
-    /// Asks every node in `cluster.join`. `Ok` when all have answered and none belongs to a cluster.
+    /// Queries every node in `cluster.join`. Succeeds only if all of them reply that they are not in a cluster.
     ///
     /// # Errors
     /// The message explains why a cluster may exist.

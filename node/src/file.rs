@@ -39,7 +39,7 @@ pub fn restrict_dir(path: &Path) -> io::Result<Option<u32>> {
     Ok(Some(mode))
 }
 
-/// A file cannot be used. Includes the path, but never the content.
+/// A file access error. Includes the file's path, but never its content.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     #[error("cannot {action} {path}")]

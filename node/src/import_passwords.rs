@@ -40,10 +40,10 @@ pub enum PasswordFormatError {
          passwords_in_plaintext or pass --plaintext-passwords"
     )]
     Plain(String),
-    /// The hash itself would become the password.
+    /// A password declared as plaintext is already a hash. Hashing it again would make that hash the password.
     #[error("the password of {0} is already a hash, but was declared as plaintext")]
     Hashed(String),
-    /// Checked before hashing, which would take minutes for this many users.
+    /// The file has too many users. This is checked up front, because hashing their passwords would take minutes.
     #[error(transparent)]
     TooMany(#[from] TooManyUsers),
 }
@@ -83,8 +83,8 @@ fn is_placeholder(password: &str) -> bool {
 }
 
 impl Node {
-    /// Replaces plain-text passwords by their hashes, or in a dry run by a placeholder where they are new. A user whose
-    /// password is unchanged keeps its hash, so the import sees no change.
+    /// Hashes plaintext passwords. A dry run uses a placeholder instead of hashing new ones. Unchanged passwords keep
+    /// their existing hash, so that the import does not report them as modified.
     pub async fn hash_passwords(
         &self,
         resolver: &ResolverName,

@@ -179,7 +179,7 @@ impl Node {
                 Arc::make_mut(&mut before).extend(done.added);
             }
             report(done.rows);
-            // A batch that commits nothing may never yield, and the node may have only one request thread.
+            // Yield explicitly: a batch with nothing to commit never awaits and could block the only request thread.
             yield_now().await;
         }
         Ok(())

@@ -25,8 +25,8 @@ use crate::start_request::{self, StartRequest};
 const JOIN_RETRY_INTERVAL: Duration = Duration::from_millis(150);
 /// How long a bootstrapping node waits for unreachable peers, which may still be starting.
 const BOOTSTRAP_PEER_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a node without peers listens for a cluster that considers it a member. A leader contacts every member at
-/// least once a second.
+/// How long a node with no configured peers waits to be contacted by an existing cluster. A leader contacts every
+/// member at least once a second.
 const LISTEN_PERIOD: Duration = Duration::from_millis(1500);
 /// Retry delay while the cluster has no leader yet.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -34,7 +34,7 @@ const MEMBERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// After this long without a leader, a node asks its peers whether it is still a member.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The start instructions for a node with an empty data directory.
+/// Options that control how a node with an empty data directory joins or creates a cluster.
 struct JoinOptions {
     /// Create the cluster if there is none.
     bootstrap: bool,

@@ -18,9 +18,9 @@ use crate::node::{Fatal, Node};
 
 /// How often the key file is read again.
 const KEY_FILE_INTERVAL: Duration = Duration::from_secs(2);
-/// Number of reloads between checks of whether keys removed from the file are still needed.
+/// Keys removed from the file are checked for remaining uses once per this many reloads.
 const RECHECK_ROUNDS: u32 = 15;
-/// How often the replicated key check is compared with the keys.
+/// How often this node's keys are verified against the replicated key check record.
 const KEY_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// How often the leader checks for secrets to re-encrypt.
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);

@@ -64,7 +64,7 @@ impl NodeKeys {
         if ready.revision == revision && ready.generation == generation {
             return ready.ring.clone();
         }
-        // If the keys change concurrently, the ring is newer than its generation and is simply rebuilt.
+        // A concurrent key change is harmless: the cached generation is then stale, so the next call rebuilds the ring.
         let mut ring = self.loaded().keyring();
         if let Err(error) = key_rotation::sync_keyring(state, &mut ring) {
             tracing::error!(error = %error, "this node's keys do not match the cluster");

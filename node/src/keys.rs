@@ -100,7 +100,7 @@ impl ClusterKeys {
         Ok(keys)
     }
 
-    /// Adds a new random key; the active one stays active.
+    /// Adds a new random key without changing which key is active.
     pub fn add(&mut self) -> Result<KeyId, NoEntropy> {
         let newest = self.keys.last_key_value().map_or(0, |(id, _)| id.0);
         let id = KeyId(newest.saturating_add(1));

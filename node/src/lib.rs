@@ -4,8 +4,8 @@
 //! `tessera-connectors` answers its questions, and the decision is committed. The crate also owns everything that is
 //! local to one machine: the configuration file, cluster keys, certificates and logging.
 //!
-//! Nothing here knows a URL, a cookie or a token type. Start reading at `run.rs`, the path of every request, then
-//! [`Node::start`].
+//! This crate has no knowledge of URLs, cookies or token types. Start reading at `run.rs`, which handles every request,
+//! and then [`Node::start`].
 
 pub mod audit;
 mod audit_retention;

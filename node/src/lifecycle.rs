@@ -19,7 +19,7 @@ impl Node {
     }
 
     fn start_jobs(&self) {
-        // Not restartable, because the queue can be taken only once. It merely spawns a task per request.
+        // This job cannot be restarted, because it takes ownership of the queue. It only spawns a task per request.
         self.spawn(join_or_create::serve_joins(self.clone()));
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);

@@ -1,4 +1,4 @@
-//! Limits the number of concurrent long lists. Each uses a lot of memory, and logins must still be served.
+//! Limits how many large list requests run at once, so that their memory use does not disrupt logins.
 
 use std::io;
 use std::sync::Arc;

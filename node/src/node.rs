@@ -159,7 +159,7 @@ impl Node {
             .map(|output| (output.reply, output.subjects))
     }
 
-    /// Like [`Self::run`], for lists whose remaining items are produced later.
+    /// Like [`Self::run`], but for list requests whose remaining items are streamed after this call returns.
     ///
     /// # Errors
     /// Also fails with [`RunError::Busy`] if a long list gets no permit within a few seconds.

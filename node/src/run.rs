@@ -70,7 +70,7 @@ pub enum RunError {
     /// Too many requests are waiting, or this one conflicted too often. Nothing was changed.
     #[error("the node is busy")]
     Busy,
-    /// An invariant is broken, or the request never stops asking questions. Nothing was changed.
+    /// An invariant was violated, or the request exceeded the limit on connector queries. Nothing was changed.
     #[error("internal error while processing the request")]
     Defect(#[source] RunDefect),
 }
@@ -353,7 +353,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 self.decide(job, caller, &*state, &mut progress).await?;
             let deadline = progress.deadline;
             if !commits && !is_newest {
-                // No commit will check the preconditions, or notice that the cluster has no quorum.
+                // Use a read barrier, since there is no commit to detect stale reads or a lost quorum.
                 (state, is_newest) = (Box::pin(self.latest_state(deadline)).await?, true);
                 continue;
             }
@@ -442,7 +442,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             let mut decide = || decide_dyn(state, configuration.clone(), facts, job.meta, job.rules);
             let started = job.needs_read_barrier.then(Instant::now);
             let step = if progress.permits.holds_any() { run_blocking(decide) } else { decide() };
-            // The timeout covers only waiting. Otherwise a list that is slow to compute would always be discarded.
+            // Exclude compute time from the timeout, or a list that is slow to build would always time out.
             progress.deadline += started.map_or(Duration::ZERO, |started| started.elapsed());
             let questions = match step {
                 Step::Done(decision) => return Ok(decision),
@@ -545,8 +545,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     }
 }
 
-/// Returns true if this answer alone may decide a login. One accepting server is enough, as is the first resolver that
-/// knows an administrator, and the others may be down.
+/// Returns true if the answer to this question alone may decide a login, even if other servers are down. This applies
+/// when an upstream server accepts the login, or when a resolver finds the administrator.
 const fn may_decide(question: &Question) -> bool {
     matches!(
         question,

@@ -23,7 +23,7 @@ pub enum StartRequest {
     Join {
         /// `host:port` addresses of cluster members.
         peers: Vec<String>,
-        /// The token for this node's id.
+        /// The join token issued for this node's ID.
         token: SecretText,
     },
 }
@@ -33,7 +33,7 @@ fn path(data_dir: &Path) -> PathBuf {
 }
 
 impl StartRequest {
-    /// Writes the request to a data directory, replacing any earlier request and clearing its refusal.
+    /// Writes the request to a data directory, replacing any earlier request and clearing any saved refusal reason.
     pub fn write(&self, data_dir: &Path) -> Result<(), FileError> {
         let failed = |source| FileError::Io { action: "write", path: data_dir.to_owned(), source };
         file::create_private_dir(data_dir).map_err(failed)?;

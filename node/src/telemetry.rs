@@ -79,7 +79,7 @@ pub(crate) async fn watch_log_levels(own: String, configuration: impl Fn() -> Ar
     }
 }
 
-/// Appends the replicated levels to the node's own. For the same target, the later directive wins.
+/// Appends the replicated log levels to the local ones. For the same target, the later directive wins.
 fn merge_levels(own: &str, settings: &Settings) -> String {
     let mut levels = own.to_owned();
     for (key, _) in settings.iter() {

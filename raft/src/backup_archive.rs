@@ -62,7 +62,7 @@ pub struct ArchiveHeader {
     pub sessions: u64,
     /// Number of the last audit log row. The rows themselves are not archived.
     pub history_number: u64,
-    /// Chain hash up to and including that row.
+    /// Hash of the audit chain up to and including row `history_number`.
     pub history_hash: [u8; 32],
     /// Keys required to decrypt the records.
     pub keys: Vec<ArchiveKey>,

@@ -41,7 +41,7 @@ pub enum Command {
     },
     /// A no-op after which every node computes a state digest, to detect divergence.
     Checkpoint,
-    /// Rewinds the state's time when it is ahead of a majority of the clocks. Requires format level 3.
+    /// Rewinds the replicated time if it is ahead of most nodes' clocks. Requires format level 3.
     SetTimeBack {
         /// The current cluster time.
         time: UnixMillis,
@@ -64,7 +64,7 @@ pub enum CommandReply {
 /// A batch of commands as it is stored and sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Batch {
-    /// Cluster time at which the leader created the batch. The state keeps the maximum it has seen.
+    /// Cluster time at which the leader created the batch. Applying the batch advances the replicated time to it.
     pub time: UnixMillis,
     /// Encoded commands ([`encode_command`]).
     pub commands: Vec<Bytes>,
@@ -109,7 +109,7 @@ impl<'a> ParsedCommand<'a> {
         // 0 is the variant index of `Command::Txn`.
         let Some(fields) = bytes.strip_prefix(&[0]) else {
             let command = Reader::new(bytes).decode_exact()?;
-            // Reject non-canonical encodings of that index, which no node produces.
+            // Reject a transaction whose variant index is not encoded as a single zero byte. No node produces one.
             let is_txn = matches!(command, Command::Txn { .. });
             return if is_txn { Err(MalformedInput) } else { Ok(Self { command, rows: Vec::new() }) };
         };

@@ -34,7 +34,7 @@ use crate::{codec, proto};
 /// Commands beyond this limit are rejected, which provides backpressure under overload.
 pub(crate) const QUEUE_CAPACITY: usize = 4096;
 const MAX_BATCH_COMMANDS: usize = 1000;
-/// A single command may exceed this limit.
+/// Size limit for a batch. A single larger command is still accepted.
 const MAX_BATCH_BYTES: usize = 128 * 1024;
 /// After this timeout, the outcome of a batch is reported as unknown.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
@@ -52,7 +52,7 @@ pub(crate) enum BatchOutcome {
     NotLeader,
     /// Not proposed: the queue is full.
     Busy,
-    /// The command may have been applied, or may still be.
+    /// The command may already have been applied, or may be applied later.
     Unknown,
 }
 

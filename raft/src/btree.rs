@@ -51,7 +51,7 @@ impl Default for Node {
 /// An internal node. All children have the same height.
 #[derive(Clone, Debug)]
 struct Branch {
-    /// One key between each pair of children. Shared separately because separators change far less often.
+    /// One key between each pair of children. Kept in its own `Arc` because it changes far less often than they do.
     separators: Arc<Separators>,
     children: Vec<Node>,
 }

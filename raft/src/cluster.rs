@@ -200,7 +200,7 @@ impl Store {
         }
     }
 
-    /// Returns the cluster time, which is never earlier than the state's time.
+    /// Returns the cluster time, which is never earlier than the timestamp of the replicated state.
     #[must_use]
     pub fn now(&self) -> UnixMillis {
         self.inner.clock.now().max(StateRead::time(&*self.view()))
@@ -242,7 +242,7 @@ impl Store {
         let inner = &self.inner;
         let metrics = inner.raft.metrics().borrow().clone();
         let members = metrics.membership_config.membership();
-        // Borrowing inside the struct literal would hold the lock while `is_behind` takes it again.
+        // Read this first. Inside the struct literal, the lock would still be held when `is_behind` acquires it.
         let revision = inner.published.applied().borrow().revision.0;
         LocalStatus {
             node_id: inner.node,
@@ -332,7 +332,7 @@ impl Store {
         self.inner.membership.lag(node)
     }
 
-    /// Promotes a learner that has caught up to voter. Leader only; idempotent.
+    /// Promotes a caught-up learner to voter. Leader only; idempotent.
     pub async fn promote(&self, node: u64) -> Result<(), ClusterError> {
         self.on_raft_runtime(move |membership| async move { membership.promote(node).await }).await
     }

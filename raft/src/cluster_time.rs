@@ -22,15 +22,15 @@ use crate::type_config::NodeId;
 
 /// Number of leader time readings kept. The one with the shortest round trip is used.
 const MAX_READINGS: usize = 8;
-/// If two readings differ by this much more than their round trips explain, the leader's time has stepped.
+/// The leader's time is assumed to have jumped if two readings differ by more than this plus their round-trip error.
 const LEADER_STEP_MS: i64 = 150;
 /// Wall clock readings older than this are ignored.
 const MAX_READING_AGE_MS: i64 = 10_000;
-/// The leader does not correct differences from the median up to this size.
+/// The leader makes no correction while the cluster time is within this distance of the median.
 const TOLERANCE_MS: i64 = 100;
 /// Maximum correction per tick. The leader ticks once a second.
 const SLEW_MS: i64 = 50;
-/// The largest clock difference that drift can explain.
+/// Clock differences up to this size are treated as drift and corrected gradually. Larger ones cause a step.
 const STEP_MS: i64 = 2000;
 /// How long a difference above [`STEP_MS`] must persist before the leader steps the time.
 const STEP_DELAY_MS: i64 = 10_000;
@@ -219,7 +219,7 @@ impl Clock {
 
     /// Adjusts the cluster time towards the median wall clock. The leader calls this once a second.
     ///
-    /// Returns true if the cluster time is close to the median, in which case any later time in the state is wrong.
+    /// Returns true if the cluster time is close to the median, and can thus be trusted over the replicated time.
     pub(crate) fn leader_tick(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
         let now_ms = monotonic_ms();
         self.leader_tick_at(now_ms, local_offset(now_ms), voters, state)

@@ -32,7 +32,7 @@ pub enum EnvelopeKind {
     SnapshotHeader = 3,
     /// Last block of a snapshot file.
     SnapshotFooter = 4,
-    /// Backup header. Numbers 5 to 8 are retired, and the others below 32 are reserved for storage and transport.
+    /// Backup header. Values 5 to 8 are no longer used; all others below 32 are reserved for storage and transport.
     ArchiveHeader = 32,
     ArchiveBlock = 33,
     ArchiveTrailer = 34,

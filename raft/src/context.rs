@@ -55,7 +55,7 @@ pub(crate) struct NodeContext {
     pub(crate) clock: Arc<Clock>,
     pub(crate) batcher: Batcher,
     pub(crate) proposer: Proposer,
-    /// Serves forwarded reads, which must not be forwarded again.
+    /// Handles read index requests forwarded by other nodes, and never forwards them again.
     pub(crate) local_read_indexes: ReadIndexBatcher,
     pub(crate) read_indexes: ReadIndexBatcher,
     pub(crate) sessions: Sessions,

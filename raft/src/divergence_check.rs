@@ -174,7 +174,7 @@ impl From<StateCheckpoint> for proto::Checkpoint {
 pub(crate) async fn compute_digests(published: Arc<PublishedState>, checkpoints: Arc<Checkpoints>) {
     loop {
         let (index, state) = published.checkpoint.take().await;
-        // The computation stops if this task is dropped, and `guard` with it.
+        // Dropping this task drops `guard`, which cancels the computation.
         let (started, guard) = (Instant::now(), Arc::new(()));
         let waiter = Arc::downgrade(&guard);
         let computed = spawn_blocking(move || {
@@ -250,7 +250,7 @@ impl DivergenceChecker {
         others.map(|(id, info)| (*id, info.raft_addr.clone())).collect()
     }
 
-    /// Polls the peers that have not been compared at `from`, which defaults to the latest local checkpoint.
+    /// Fetches digests from peers not yet compared at log index `from` (by default, the latest local checkpoint).
     async fn poll_peers(&self, from: Option<u64>) -> PollResult {
         let mut result = PollResult::COMPLETE;
         let Some(newest) = self.checkpoints.newest() else { return result };

@@ -263,7 +263,7 @@ fn early_vote_timeout(timing: Timing, lost_rounds: u32, disk_allowance: Duration
 /// Campaigns without a pre-vote until there is a new leader. `previous_vote` is the vote of the leader that requested
 /// the leadership transfer.
 ///
-/// The vote requests mention the transfer, so that voters need not wait for the old leader's lease to expire.
+/// The vote requests are marked as part of a transfer, so voters need not wait for the old leader's lease to expire.
 pub(crate) async fn campaign_for_transfer(
     raft: Raft<TypeConfig>,
     peers: Arc<Peers>,

@@ -48,7 +48,7 @@ pub(crate) struct Faults {
     panic: Option<Step>,
 }
 
-/// Injected bug: acknowledges writes early by the returned duration, so they can be lost.
+/// Returns how early to acknowledge log writes. This injected bug lets acknowledged writes get lost.
 pub(crate) fn early_ack_duration() -> Option<Duration> {
     Some(current().report_before_flush_ms).filter(|ms| *ms > 0).map(Duration::from_millis)
 }

@@ -127,7 +127,7 @@ pub enum HistoryError {
     /// A row cannot be verified because its predecessor is not stored.
     #[error("cannot verify audit log row {0}: the previous row is missing")]
     Unverifiable(u64),
-    /// The requested page is too deep for sorting by a text column.
+    /// The page offset is too large for a search that sorts by a text column.
     #[error("cannot sort more than {SORTED_MAX} rows by this column")]
     TooManyToSort,
     /// The writer thread has exited.
@@ -224,7 +224,7 @@ impl History {
         }
     }
 
-    /// Sends a request and wakes the writer if it is waiting for more rows.
+    /// Sends a request to the writer thread, and wakes the thread if it is waiting for more rows.
     fn send_and_wake(&self, request: Request) -> Result<(), HistoryError> {
         let wake = || self.thread.iter().for_each(|writer| writer.thread().unpark());
         // Wake the writer once to make room in the queue, and again to handle the request.

@@ -93,7 +93,7 @@ impl NodeIdentity {
         Self { path, cluster, node, incarnation, admission: OnceLock::new(), claimed: AtomicBool::new(false) }
     }
 
-    /// Writes a founder identity into a restored directory. Until then, [`Self::open`] rejects it as incomplete.
+    /// Marks a restored directory as a new cluster's first node. Until then, [`Self::open`] rejects it as incomplete.
     pub(crate) fn create_founder(dir: &Path, cluster: ClusterId, node: NodeId) -> Result<(), IdentityError> {
         Self::new(dir.join(FILE), cluster, node, random_id()?).admit(random_id()?, true)
     }

@@ -216,8 +216,8 @@ impl LogReader {
         LogStats { entries: cache.entries.len(), bytes: cache.bytes }
     }
 
-    /// Returns the index to purge up to in order to shrink the log to `bytes`, capped at the snapshot index `covered`.
-    /// Returns `None` if there is nothing to purge.
+    /// Returns the last index to purge so that the log shrinks to `bytes`, or `None` if there is nothing to purge. The
+    /// result never exceeds `covered`, the last index in the snapshot.
     pub(crate) fn purge_target(&self, bytes: u64, covered: u64) -> Option<u64> {
         let cache = locked(&self.cache);
         let mut surplus = cache.bytes.saturating_sub(usize::try_from(bytes).unwrap_or(usize::MAX));

@@ -177,7 +177,7 @@ impl MembershipManager {
         self.change(ChangeMembers::SetNodes(BTreeMap::from([(node, member)]))).await
     }
 
-    /// Leaves a joint consensus that the previous leader did not finish. Call this on becoming leader.
+    /// Completes a membership change that the previous leader left in joint consensus. Call this on becoming leader.
     pub(crate) async fn complete_joint_change(&self) -> Result<(), ClusterError> {
         let guard = self.change_lock.lock().await;
         let metrics = self.require_leader()?;
@@ -222,7 +222,7 @@ impl MembershipManager {
             if !matches!(result, Err(ClusterError::TransferTimedOut(_))) {
                 return result;
             }
-            // The target may have won late, or there may be no leader for a moment.
+            // The target may have won after the attempt timed out, or an election may still be in progress.
             let mut server = self.raft.server_metrics();
             let has_leader = wait_until(&mut server, |metrics| metrics.current_leader.is_some());
             let _ = timeout(LEADER_WAIT, has_leader).await;

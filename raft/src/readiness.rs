@@ -24,7 +24,7 @@ pub(crate) struct Health {
     node: NodeId,
     /// The configured minimum election timeout.
     election_timeout: Duration,
-    /// Half the commit timeout, because a login may have to wait for two writes or two applies.
+    /// Time limit for a log write or an apply. It is half the commit timeout, since a login may wait for two of them.
     stall_limit: Duration,
     wal: Arc<WalMetrics>,
     published: Arc<PublishedState>,
@@ -91,7 +91,7 @@ impl ApplyProgress {
     }
 }
 
-/// Returns the lowest value that a majority of every config stays within, or `None` if too few voters have a value.
+/// Returns the smallest upper bound on `value` for a majority of each voter set, or `None` if too few have a value.
 fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duration>) -> Option<Duration> {
     let mut bound = None;
     for voters in members.get_joint_config() {
@@ -181,7 +181,7 @@ impl Health {
         }
     }
 
-    /// Returns the lowest value of `measure` that a quorum stays within, or `None` if no quorum has responded.
+    /// Returns the smallest upper bound on `measure` for a quorum of voters, or `None` if no quorum has responded.
     fn quorum_bound(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
         let state = locked(&self.observations);

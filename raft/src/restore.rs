@@ -130,7 +130,7 @@ impl RestoreTarget {
     }
 }
 
-/// Creates an empty log that is purged up to the first entry.
+/// Creates an empty log in which the first entry is marked as purged.
 fn create_log(config: WalConfig) -> Result<(), RestoreError> {
     let (wal, _) = Wal::open(config)?;
     let (done, purged) = sync_channel(1);
@@ -161,7 +161,7 @@ mod tests {
             advertised,
         };
         let cluster = parse_cluster_id(&target.cluster_id).unwrap();
-        // The earliest possible interruption.
+        // Simulate a restore that was interrupted right after its first step.
         create_log(WalConfig::new(&target.data_dir, cluster, 1)).unwrap();
         let open = || NodeIdentity::open(&target.data_dir, cluster, 1);
         assert!(open().unwrap_err().to_string().contains("restore again"));

@@ -99,7 +99,7 @@ impl State {
 
     fn set_time_back(&mut self, time: UnixMillis) {
         self.counters.time = self.counters.time.min(time);
-        // Rewind the sessions too, or they would not expire until the incorrect time is reached.
+        // Rewind the session timestamps too. Sessions last used "in the future" would otherwise expire far too late.
         let ahead = |session: &Session| session.last_used > time;
         let ids: Vec<u64> =
             self.sessions.iter().filter(|(_, session)| ahead(session)).map(|(id, _)| *id).collect();

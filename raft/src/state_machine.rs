@@ -419,7 +419,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let mut store = store(&dir);
         let mut commands = set_level_commands(1);
-        // An unassigned variant index.
+        // No `Command` variant has this index.
         commands.push(bytes::Bytes::from_static(&[250]));
         let error = store.apply(vec![entry(1, commands)]).await.unwrap_err().to_string();
         assert!(error.contains("cannot read") && error.contains("upgrade this node"), "{error}");

@@ -96,7 +96,7 @@ fn load_record(
             let (index, revision): (IndexKey, Revision) = codec::decode_plain(bytes)?;
             records.add_index(&index, revision)?;
         }
-        // The format level has been checked, so this must be `SESSIONS`.
+        // Only the sessions section remains, because the format level check rules out unknown sections.
         _ => {
             let (id, session) = codec::decode_plain(bytes)?;
             state.restore_session(id, session);

@@ -177,7 +177,7 @@ impl Wal {
                 (active, create_mark()?)
             }
             None => {
-                // Create the mark first, because recovery rejects segments without one.
+                // Create the high-water mark file first, because recovery rejects a log that has segments but no mark.
                 let mark = create_mark()?;
                 let header = SegmentHeader {
                     cluster: config.cluster,
@@ -222,7 +222,7 @@ impl Wal {
         self.send(Request::Vote { vote, done });
     }
 
-    /// Deletes the entries starting at index `from`. `last` is the last remaining entry, which may be purged.
+    /// Deletes the entries starting at index `from`. `last` is the new last entry, even if it was already purged.
     pub fn truncate(&self, from: u64, last: Option<LogPosition>, done: Completion) {
         self.send(Request::Truncate { from, last, done });
     }

@@ -131,8 +131,8 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     Ok(())
 }
 
-/// Checks the route's permission if it is realm-independent, against a state at least as new as the one used for
-/// authentication.
+/// Checks the route's permission, unless it depends on a realm. The check never uses older state than
+/// authentication did.
 pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure> {
     let (Access::Admin(Right::Global(action)) | Access::AdminLocal(Right::Global(action))) = access else {
         return Ok(());
@@ -216,8 +216,8 @@ pub(crate) async fn deny(call: &Call, denied: AccessError, errors: HttpErrors<'_
 
 /// Renews a session that is about to expire, unless the reply already sets cookies.
 ///
-/// A session that has just acquired its credential fingerprint is reissued immediately. Otherwise it would acquire a
-/// new one on every call and survive a password change.
+/// If a credential fingerprint was just added to the session, the cookie is reissued at once. Otherwise every
+/// request would pick up the current fingerprint, and the session would survive a password change.
 pub(crate) fn refresh(shared: &SharedState, session: Option<&Session>, reply: Reply) -> Reply {
     let Some(session) = session else { return reply };
     let (lifetime, now) = (shared.settings.lifetime(), shared.node.store().now());

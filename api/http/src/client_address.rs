@@ -63,7 +63,7 @@ pub struct AddressSources<'a> {
 }
 
 impl<'a> AddressSources<'a> {
-    /// Returns the client's address. Anything that is not an address is skipped.
+    /// Returns the client's IP address, ignoring values that cannot be parsed.
     pub fn address(self) -> IpAddr {
         let mut address = self.peer.to_canonical();
         if self.trusted.iter().any(|network| network.contains(address)) {
@@ -121,7 +121,7 @@ impl<'a> AddressSources<'a> {
     }
 }
 
-/// Formats an address like `Display`, which needs about a thousand instructions for IPv4.
+/// Formats an address like `Display`, but faster: `Display` takes about a thousand instructions for IPv4.
 pub(crate) fn format_address(address: IpAddr) -> String {
     let IpAddr::V4(address) = address else { return address.to_string() };
     let mut text = String::with_capacity(16);

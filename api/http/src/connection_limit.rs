@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use rustix::process::{Resource, getrlimit};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
-/// The upper bound, regardless of the file descriptor limit.
+/// The maximum number of connections, even if the file descriptor limit allows more.
 const CONNECTIONS_MAX: u64 = 16_384;
 /// File descriptors reserved for everything except clients.
 const RESERVED_FDS: u64 = 256;
-/// Idle timeout at the connection limit for a connection that has never sent a request.
+/// When the limit is reached, connections that have never sent a request are evicted after this idle time.
 const UNUSED_TIMEOUT: Duration = Duration::from_secs(2);
-/// Idle timeout at the connection limit for a used connection. Load balancers keep these open.
+/// When the limit is reached, other connections are evicted after this idle time. Load balancers keep them open.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug)]

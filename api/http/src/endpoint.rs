@@ -48,7 +48,7 @@ impl Methods {
 pub enum Access {
     /// No authentication.
     Open,
-    /// Administrators with a permission. The node catches up first, so it sees logouts on other nodes.
+    /// Requires an administrator with this permission. The node first catches up with the leader to see all logouts.
     Admin(Right),
     /// Like `Admin`, but checked against the local state, so it works without quorum.
     AdminLocal(Right),

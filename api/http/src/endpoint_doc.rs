@@ -41,7 +41,7 @@ pub enum RequestClass {
     Form,
     /// A file upload from an authenticated client.
     File,
-    /// An ordinary request that may make resolvers list all their users.
+    /// An ordinary request with a longer timeout, because it may have to list all users of a resolver.
     Listing,
 }
 
@@ -122,7 +122,7 @@ impl Doc {
         Self { params, ..self }
     }
 
-    /// Accepts parameters of any other name.
+    /// Declares that the endpoint also accepts parameters with arbitrary names.
     #[must_use]
     pub const fn extra_params(self, description: &'static str) -> Self {
         Self { extra_params: Some(description), ..self }
@@ -152,7 +152,7 @@ impl Doc {
         Self { class: RequestClass::File, ..self }
     }
 
-    /// Allows time to list all users of a resolver or to wait for a list permit.
+    /// Uses a longer timeout, for endpoints that list all users of a resolver or queue behind other large lists.
     #[must_use]
     pub const fn listing(self) -> Self {
         Self { class: RequestClass::Listing, ..self }
@@ -209,20 +209,20 @@ pub const fn bare_as<T: JsonSchema>(media: &'static str) -> Content {
     Content::BareAs(media, SchemaGenerator::subschema_for::<T>)
 }
 
-/// Selects a user.
+/// Parameters that select a user.
 pub const USER: &[Param] = &[
     optional("user", Text, "username; `name@realm` is split unless `realm` is given"),
     optional("realm", Text, "the user's realm; the default realm if omitted"),
     optional("resConf", Text, "restrict the lookup to this resolver"),
 ];
 
-/// Selects tokens together with [`USER`].
+/// The parameter that selects tokens by serial. Used together with [`USER`].
 pub const SERIAL: &[Param] = &[optional("serial", Text, "serial number of a token; `*` is a wildcard")];
 
-/// Selects one token.
+/// The parameter that selects exactly one token.
 pub const ONE_SERIAL: &[Param] = &[required("serial", Text, "serial number of the token")];
 
-/// Selects a challenge.
+/// Parameters that identify a challenge.
 pub const TRANSACTION: &[Param] = &[
     optional("transactionid", Text, "transaction ID of the challenge"),
     optional("state", Text, "alias of `transactionid`; takes precedence"),

@@ -103,7 +103,7 @@ impl Failure {
     }
 }
 
-/// Renders a failure to run the request. The body is empty, so it cannot be mistaken for a rejection.
+/// Builds the reply for a request that could not be run. The body is empty so that it cannot look like a rejection.
 pub fn run_error(error: &RunError) -> Reply {
     match error {
         RunError::Busy => Reply::busy(),
@@ -131,7 +131,7 @@ pub struct HttpErrors<'a> {
 }
 
 impl HttpErrors<'_> {
-    /// The status for an error with this code; `None` leaves it at 200 with JSON.
+    /// Returns the HTTP status for this error code, or `None` to send the usual JSON error with status 200.
     fn status(self, code: i32) -> Option<StatusCode> {
         let requested = self.requested?;
         if let Some(codes) = self.allowed_codes.filter(|codes| !codes.trim().is_empty()) {

@@ -1,4 +1,4 @@
-//! UI languages. Translations are written inline, so a missing one does not compile and both are edited together.
+//! UI languages. English and German strings sit side by side in the code, so a missing translation fails to compile.
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Language {
@@ -19,7 +19,7 @@ impl Language {
         }
     }
 
-    /// Returns the code in `lang` attributes, cookies and `Accept-Language`.
+    /// Returns the language code used in `lang` attributes, cookies and `Accept-Language`.
     #[must_use]
     pub const fn code(self) -> &'static str {
         self.say("en", "de")

@@ -40,9 +40,9 @@ pub enum Limit {
     Size,
     /// Request timeout.
     Time,
-    /// State changes without a verified credential.
+    /// The limit on state changes by unauthenticated requests.
     Writes,
-    /// Audit rows without a verified credential. The request was served but not audited.
+    /// The limit on audit rows from unauthenticated requests. The request was served but not audited.
     Audit,
 }
 
@@ -64,7 +64,7 @@ impl Drop for InFlight {
     }
 }
 
-/// The metrics of one endpoint, looked up once.
+/// Cached handles to one endpoint's metrics.
 pub struct EndpointMetrics {
     pub path: &'static str,
     ok: IntCounter,

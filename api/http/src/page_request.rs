@@ -64,7 +64,7 @@ impl PageRequest {
         }
     }
 
-    /// Redirects to the sign-in page, which returns here afterwards.
+    /// Redirects to the sign-in page, which then sends the user back to the current page.
     pub fn redirect_to_login(&self) -> Reply {
         self.redirect_via("login")
     }
@@ -79,7 +79,7 @@ impl PageRequest {
         under_prefix(self.home(), address).unwrap_or(self.home())
     }
 
-    /// Redirects to `page`, which returns here afterwards.
+    /// Redirects to `page`, which then sends the user back to the current page.
     pub fn redirect_via(&self, page: &str) -> Reply {
         let next = utf8_percent_encode(&self.address, NON_ALPHANUMERIC);
         see_other(&format!("{}{page}?next={next}", self.home()))

@@ -38,7 +38,7 @@ pub struct ControlParams {
     pub httperror: Option<String>,
     /// The client's address according to a trusted caller.
     pub client: Option<String>,
-    /// The CSRF token of a form that cannot set headers.
+    /// The CSRF token, sent as a field because HTML forms cannot set headers.
     pub csrf_token: Option<String>,
     /// The cookie value echoed by `/userservice` and `/admin/getsession` clients. Other clients send arbitrary values.
     pub session: Option<String>,
@@ -77,8 +77,8 @@ impl Params {
         &self.control
     }
 
-    /// Returns true if a value was not valid UTF-8, here or upstream. Such a value may be compared but must not be
-    /// stored.
+    /// Returns true if this server or an upstream program found invalid UTF-8 in a value. Such a value may be used in
+    /// comparisons but must not be stored.
     #[must_use]
     pub const fn has_invalid_utf8(&self) -> bool {
         self.latin1 || self.garbled
@@ -244,7 +244,7 @@ pub fn invalid(name: &str, problem: &str) -> Refusal {
     Refusal::invalid(name, problem)
 }
 
-/// Reads the user selection, accepting lowercased names too.
+/// Reads the parameters that select a user, also accepting lowercase parameter names.
 pub(crate) fn user_params(params: &Params) -> UserParams {
     UserParams {
         user: params.text("user").unwrap_or_default().to_owned(),

@@ -1,7 +1,7 @@
 //! Parses versions 1 and 2 of the `HAProxy` PROXY protocol header, which carries the client's address.
 //!
-//! The header is read only from trusted proxies, and is mandatory for them. A client that could omit it would
-//! impersonate the proxy, and one that could send it could impersonate anyone.
+//! The header is mandatory for trusted proxies and is never read from other peers. Otherwise a client could pose as
+//! the proxy by omitting the header, or as any other client by forging it.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -42,7 +42,7 @@ pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Origin> {
         stream.read_exact(&mut addresses).await?;
         return parse_v2(command, family, &addresses).ok_or_else(invalid);
     }
-    // Nothing after the line may be read.
+    // Do not read past the end of the line: the following bytes belong to the client's request.
     while !header.ends_with(b"\n") {
         if header.len() == LINE_BYTES_MAX {
             return Err(invalid());

@@ -76,7 +76,7 @@ pub struct FailureLimiter {
     refunds: Refunds,
 }
 
-/// Returns true if a path can be used to guess credentials. Probes return constants and must not count as successes.
+/// Returns true if a path can be used to guess credentials. Health probes are excluded, as their result is fixed.
 pub fn allows_guessing(path: &str) -> bool {
     let probe = matches!(path, "/validate/ok" | "/validate/fail" | "/validate/initialize");
     (path.starts_with("/validate/") && !probe)
@@ -121,7 +121,7 @@ fn request_key(path: &str, params: &Params, user: &UserParams, settings: &Settin
         "/admin/login" | "/manage/login" | "/privacyidea/auth" => {
             params.non_empty("username").map(|login| name_key("admin", &[login]))
         }
-        // Counted separately from the user's other logins, and without the realm, which has many spellings.
+        // Self-service failures have their own bucket. The key omits the realm, which can be written in many ways.
         _ if is_selfservice_credential_path(path) => {
             let submitted = params.non_empty("username").or_else(|| params.non_empty("login"))?;
             Some(name_key("self-service", &[submitted.rsplit('\\').next()?.split('@').next()?]))

@@ -26,7 +26,7 @@ impl RequestId {
             .map_or_else(Self::generate, |text| Self(text.to_owned()))
     }
 
-    /// Generates 64 pseudorandom bits, which hide the request count. IDs only need to be unique over a few days.
+    /// Generates a pseudorandom 64-bit ID, as a counter would reveal traffic volume. It need only be unique for days.
     pub fn generate() -> Self {
         static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
         static COUNT: AtomicU64 = AtomicU64::new(0);

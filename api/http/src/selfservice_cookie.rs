@@ -17,7 +17,7 @@ pub const AUTH_COOKIE: &str = "userauthcookie";
 /// A request's self-service cookie.
 pub struct UserCookie {
     pub credentials: SessionCredential,
-    /// Whether the request passed the CSRF check, via `session` or the form token. Page views need neither.
+    /// Whether the `session` parameter or the form's token passed the CSRF check. Not required for viewing pages.
     pub(crate) passes_csrf: bool,
 }
 

@@ -296,7 +296,7 @@ pub fn canonical(peer: SocketAddr) -> SocketAddr {
 /// Affected clients retransmit and then get "connection refused".
 #[cfg(target_os = "linux")]
 fn refuse_handshakes(listener: &std::net::TcpListener) {
-    /// `BPF_RET | BPF_K` of `linux/bpf_common.h`: keep this many bytes of the packet.
+    /// `BPF_RET | BPF_K` from `linux/bpf_common.h`. Its operand is the number of packet bytes to keep.
     const RETURN: u16 = 0x06;
     let drop_all = socket2::SockFilter::new(RETURN, 0, 0, 0);
     if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[drop_all]) {
@@ -373,14 +373,14 @@ where
         // hyper would start a timer per request. The one below is shared across requests.
         .header_read_timeout(None)
         .max_buf_size(HEAD_BYTES_MAX)
-        // Write head and body as one buffer. `pipeline_flush` would too, but it loses the reply to a malformed head.
+        // Send headers and body in one write. `pipeline_flush` also does that, but drops replies to malformed requests.
         .writev(false);
     let mut connection = std::pin::pin!(server.serve_connection(TokioIo::new(stream), service));
-    // In its own `FuturesUnordered`, this is polled only when woken, not on every poll of the connection.
+    // Wrapped in `FuturesUnordered` so that it is polled only when woken, not on every poll of the connection.
     let mut shutdown = FuturesUnordered::from_iter([async {
         tokio::select! {
             _ = closing.wait_for(|close| *close) => true,
-            // A used connection may still be sending its last reply.
+            // A connection that has served a request may still be sending its last reply.
             () = limit.wait_for_eviction(activity) => activity.was_used(),
             () = activity.idle_for(head_timeout) => activity.was_used(),
         }

@@ -15,7 +15,7 @@ use crate::rate_limit::writes::WriteLimiter;
 use crate::settings::ApiSettings;
 use crate::upload_budget::{UploadBudget, memory_limit};
 
-/// Concurrent imports of token files on a node. The contents of a file with half a million tokens take about 150 MB.
+/// The maximum number of concurrent token imports per node. A file with 500,000 tokens needs about 150 MB.
 const IMPORTS_MAX: usize = 2;
 
 /// With less memory than this, only one import runs at a time.
@@ -35,7 +35,7 @@ pub struct SharedState {
     pub(crate) imports: Arc<Semaphore>,
     /// Rate limits failed logins.
     pub failures: FailureLimiter,
-    /// Rate limits log writes without a verified credential.
+    /// Rate limits writes to the replicated log by unauthenticated requests.
     pub(crate) writes: WriteLimiter,
     /// Cached resolver checks of administrators.
     pub revalidations: RevalidationCache,
@@ -44,7 +44,7 @@ pub struct SharedState {
 }
 
 impl SharedState {
-    /// Creates the state of one node's front ends.
+    /// Creates the state shared by a node's HTTP and RADIUS servers.
     ///
     /// # Errors
     /// If two metrics have the same name.

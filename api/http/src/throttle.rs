@@ -68,8 +68,8 @@ impl LimitState {
     }
 }
 
-/// Creates the request's limit state and returns the keys that a failure counts against. There are none unless the
-/// request could be a guess.
+/// Creates the request's rate limit state and returns the keys to charge if it fails. The list is empty if the
+/// request cannot be used to guess credentials.
 pub(crate) fn begin(
     shared: &SharedState,
     configuration: &Configuration,
@@ -110,7 +110,7 @@ pub fn rate_limited(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
     Some(rate_limit::throttled_reply(key, time))
 }
 
-/// Applies the limit to an administrator whose call could be a guess at their own password.
+/// Applies the rate limit to admin requests that could be used to guess the signed-in administrator's password.
 pub(crate) fn caller_rate_limited(
     shared: &SharedState,
     caller: &Caller,
@@ -164,7 +164,7 @@ pub fn record_outcome(
         // An empty form, a poll or a login waived by a policy verifies no credential, so it earns no refund.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
-            // The PIN was correct. A login server that polls for the result never sends a credential to earn a refund.
+            // The PIN was correct, so do not charge the client: a server that only polls would never get a refund.
             if observed.has_issued_challenge && !subjects.is_empty() {
                 keys.retain(|key| !matches!(key, LimitKey::Client(..)));
             }
@@ -211,7 +211,7 @@ impl RejectionDelay {
             return;
         }
         let configuration = shared.node.configuration();
-        // For local administrators a hash is computed whether they exist or not.
+        // Local administrator logins always compute a password hash, even if the account does not exist.
         let checks_passwords = match self.is_administrator {
             true => configuration
                 .realms

@@ -1,4 +1,4 @@
-//! The memory budget for uploads. Each file is held in memory until it is parsed, and its tokens or users after that.
+//! The memory budget for uploads. It covers both the raw file and the tokens or users parsed from it.
 
 use std::fs;
 use std::path::Path;
@@ -78,8 +78,8 @@ impl Reservation {
 
 /// Buffers a body in 1 MiB chunks, so that it uses no more memory than its [`Reservation`].
 ///
-/// A single buffer of the announced length would not work. The allocator reuses resident memory, so ten waiting clients
-/// would hold ten files' worth.
+/// Preallocating the announced length would exceed the budget: the allocator hands out pages that are already
+/// resident, so ten stalled clients would tie up enough memory for ten whole files.
 #[derive(Debug, Default)]
 pub struct BodyBuffer {
     full: Vec<Vec<u8>>,

@@ -26,8 +26,8 @@ pub fn patterns(column: Column, text: &str, pattern: fn(&str) -> Pattern) -> Vec
     unicode_forms(text).iter().map(|text| pattern(text)).collect()
 }
 
-/// Searches the audit log and audits the search. Permissions are checked afterwards, so that one row records the
-/// outcome.
+/// Searches the audit log. Permissions are checked after the search, so that a single audit row can record both the
+/// request and its outcome.
 pub async fn find(call: &Call, query: Query) -> Result<(AuditLogReader, SearchResult, ListPermits), Failure> {
     let audit_log = call.shared.node.audit_log().await?;
     let ((found, permits), problem) = match audit_log.list(query).await {

@@ -1,4 +1,4 @@
-//! Parses the parameters of an enrollment, and extracts what the user needs from its result.
+//! Parses enrollment parameters, and extracts the setup details to show to the user.
 
 use std::iter;
 

@@ -26,7 +26,7 @@ pub fn read(params: &mut Params) -> Result<SetRadiusClient, Refusal> {
 pub struct RadiusTestResult {
     /// `Access-Accept`, `Access-Reject` or `Access-Challenge`.
     pub reply: &'static str,
-    /// Names and values.
+    /// The reply's attributes as name-value pairs.
     pub attributes: Vec<[String; 2]>,
     /// The reason recorded in the audit log.
     pub reason: String,

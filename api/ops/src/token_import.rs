@@ -104,9 +104,9 @@ pub fn stream_progress(
     Reply::lines(lines)
 }
 
-/// Returns the last line of an interrupted import. It has a `stop_code` if a retry can help.
+/// Builds the final progress line of an interrupted import. Includes a `stop_code` if the error is retryable.
 fn stop_line(error: &ImportJobError) -> Value {
-    // Released clients match on these messages to decide whether to retry.
+    // Do not change these messages: existing clients use them to decide whether to retry.
     let (code, message) = match error {
         ImportJobError::Run(RunError::Unavailable) => ("unavailable", "the cluster is not available"),
         ImportJobError::Run(RunError::OutcomeUnknown) => {

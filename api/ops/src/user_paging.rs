@@ -14,7 +14,7 @@ pub fn sort(users: &mut [ListedUser], descending: bool, key: impl Fn(&ListedUser
     }
 }
 
-/// Returns whether the page is long enough to stream, and its users.
+/// Selects a page of users. The returned flag is true if the page is large enough to be streamed.
 pub fn paginate(
     users: Vec<ListedUser>,
     skip: u64,

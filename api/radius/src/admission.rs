@@ -1,4 +1,4 @@
-//! Decides which packets to process. A dropped packet costs at most one HMAC, and no task or audit row.
+//! Decides which packets to process. Dropping a packet is cheap: at most one HMAC, with no task or audit row.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -29,7 +29,7 @@ pub(crate) struct Server {
     is_stopped: AtomicBool,
 }
 
-/// A request from a known RADIUS client. Retransmissions are ignored until it is dropped.
+/// A request from a known RADIUS client. Retransmissions are ignored for as long as this value is alive.
 pub(crate) struct AdmittedRequest {
     pub(crate) server: Arc<Server>,
     pub(crate) peer: SocketAddr,
@@ -83,7 +83,7 @@ impl Server {
         let configuration = self.shared.node.configuration();
         let client = longest_prefix_match(&configuration.radius_clients, peer.ip(), is_eligible)
             .ok_or(DropReason::UnknownClient);
-        // A single loop receives all packets, so a packet that caused a panic could take down every node.
+        // Catch panics: one loop receives all packets, so the same bad packet could otherwise stop every node's server.
         let check = |client| catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, client)));
         client
             .and_then(|client| check(client).unwrap_or(Err(DropReason::Malformed)))
@@ -128,7 +128,7 @@ impl Server {
     }
 }
 
-/// Over TLS, the packet is already protected. Otherwise only plain logins may be unsigned.
+/// Returns true if the packet may omit the Message-Authenticator. Without TLS, only plain logins can qualify.
 ///
 /// The RFCs require signing EAP and Status-Server, and Proxy-State lets an attacker inject chosen bytes into a reply
 /// (CVE-2024-3596).

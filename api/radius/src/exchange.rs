@@ -23,7 +23,7 @@ use tessera_node::RunError;
 
 use crate::admission::AdmittedRequest;
 
-/// Code of an EAP packet (RFC 3748 section 4.2).
+/// The EAP Failure packet code (RFC 3748 section 4.2).
 const EAP_FAILURE: u8 = 4;
 
 impl AdmittedRequest {
@@ -46,8 +46,8 @@ impl AdmittedRequest {
 
     fn read(&self, packet: &Packet<'_>) -> RadiusLogin {
         let non_empty = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(text);
-        // Port and identifier may differ between nodes. Hashing the attributes protects clients with weak
-        // authenticators.
+        // The key omits the port and identifier, which may change when the client retries on another node. It includes
+        // the attributes in case the client reuses authenticators.
         let mut key = Sha256::new().chain_update(packet.authenticator).chain_update(self.client.as_str());
         for value in [USER_NAME, USER_PASSWORD, STATE].map(|kind| packet.get(kind).unwrap_or_default()) {
             key.update(u8::try_from(value.len()).unwrap_or(u8::MAX).to_be_bytes());

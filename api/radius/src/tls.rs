@@ -30,7 +30,7 @@ const IO_TIMEOUT: Duration = Duration::from_secs(10);
 /// Clients keep connections open indefinitely. TCP keepalive probes start after this time to detect dead ones.
 const KEEPALIVE: Duration = Duration::from_secs(60);
 
-/// Never returns.
+/// Accepts and serves TLS connections forever.
 pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListener, TlsAcceptor)) {
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {

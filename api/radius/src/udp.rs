@@ -80,7 +80,7 @@ impl Socket {
     }
 }
 
-/// Never returns.
+/// Receives and answers packets forever.
 pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
     let (mut packet, mut control) = (vec![0; PACKET_MAX], nix::cmsg_space!(in6_pktinfo));
     loop {
@@ -100,7 +100,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
         let socket = socket.clone();
         tokio::spawn(async move {
             let Some(reply) = request.reply().await else { return };
-            // From here on a retransmission means that the reply was lost.
+            // Stop ignoring retransmissions: any that arrive from now on mean that the reply was lost.
             drop(request);
             if let Err(error) = socket.0.async_io(Interest::WRITABLE, || socket.send(&reply, &route)).await {
                 tracing::warn!(%error, to = %route.peer, "failed to send a RADIUS reply");

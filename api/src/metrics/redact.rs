@@ -16,7 +16,7 @@ const OMITTED: [&str; 3] =
 const QUESTIONS: &str = "tessera_connector_questions_total";
 /// The login counter, which is summed over token types.
 const LOGINS: &str = "tessera_otp_results_total";
-/// Refusals are counted as committed, because the client sees the same rejection.
+/// The request counter. Refused and committed requests are merged, because a client cannot tell them apart either.
 const REQUESTS: &str = "tessera_node_requests_total";
 const MILLION: u128 = 1_000_000;
 /// The rounding step for byte counts: a few hundred logins' worth.
@@ -29,7 +29,7 @@ pub(crate) struct RandomRounding(RandomState);
 impl RandomRounding {
     /// Rounds to a multiple of `step`. Each step has its own random threshold.
     ///
-    /// With fixed thresholds, an attacker could fill a step to its last byte and see whether one login crosses it.
+    /// With fixed thresholds, an attacker could push a counter to just below one and see whether a login crosses it.
     fn round(&self, name: &str, value: u128, step: u128) -> u128 {
         let number = value.checked_div(step).unwrap_or_default();
         let (floor, random) = (number.saturating_mul(step), self.0.hash_one((name, number)));

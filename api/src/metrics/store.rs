@@ -251,7 +251,7 @@ fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Optio
     }
 }
 
-/// Writes cluster key usage. After a rotation, use of the old key must stop.
+/// Writes usage metrics per cluster key, so that operators can confirm that an old key is unused after a rotation.
 fn keys(text: &mut String, call: &Call) {
     let name = "key_uses_total";
     family(text, name, MetricType::Counter, "Encryptions and decryptions on this node, by cluster key.");

@@ -77,7 +77,7 @@ async fn api_key_is_limited_to_its_scopes() {
         (&json!("deploy"), &json!(["admin", "system:read"]))
     );
     assert!(!listed.to_string().contains(key.rsplit('.').next().unwrap()));
-    // Policies apply to the key by its name.
+    // Policies match an API key by its name, as if it were an administrator.
     let only_admin = "name=p&scope=system&action=read,write&realm=*&user=admin&client=*";
     admin.post("/system/setPolicy", only_admin).await.value();
     assert_eq!(send_with_key(&server, &key, "GET", "/system/getConfig", "").await.error().0, 410);

@@ -90,7 +90,7 @@ async fn trimmed_audit_log_still_verifies() {
     let checked = verify_audit_log(&admin).await;
     assert_eq!(checked["anchor"]["row"], before - 10);
     assert_eq!(server.node.store().history().range(1, u64::MAX, 1000).unwrap()[0].number, before - 9);
-    // The removal adds a row of its own, which is not removed right away.
+    // Trimming the log is itself audited, and that new row remains.
     server.node.store().flush_history().await.unwrap();
     let Some(HistoryRow::Audit(row)) = server.node.store().history().row(before + 1).unwrap() else {
         panic!()

@@ -18,7 +18,7 @@ use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT, TestResponse, form_reques
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
 const CLIENT: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 
-/// The administrator comes from the loopback address, which stays trusted.
+/// Returns settings with these limits. Loopback stays trusted so that the test's admin requests are not throttled.
 fn settings(client_refusals: u64, user_refusals: u64) -> ApiSettings {
     ApiSettings {
         limits: Limits { client_refusals, user_refusals, ..Limits::default() },
@@ -52,7 +52,7 @@ async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &
     server.send_from(from, request.header(COOKIE, cookie).body(Body::from(form.to_owned())).unwrap()).await
 }
 
-/// Counts the transactions of a node against an allowance that refills while the test runs.
+/// Checks that a node's commit count stays within a rate limit, allowing for the time that the test has run.
 struct CommitMeter<'a> {
     server: &'a Server,
     before: u64,
@@ -89,7 +89,7 @@ async fn every_route_limits_unauthenticated_writes() {
         let meter = CommitMeter::start(&server);
         // Send the table's parameters, no parameters, and a fake session with invalid UTF-8.
         let fake = ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
-        // These two delay each rejection by half a second.
+        // These two endpoints delay each rejection by half a second.
         let concurrency =
             if matches!(path.as_str(), "/userservice/auth" | "/userservice/login") { 6 } else { 1 };
         for forms in [(sent, ""), ("", ""), fake].repeat(12).chunks(concurrency) {
@@ -229,7 +229,7 @@ async fn unknown_radius_users_are_subject_to_the_write_limit() {
     served.await.unwrap();
 }
 
-/// Sends twenty guesses, each followed by `between`, and asserts that little more than `allowed` are checked.
+/// Sends 20 guesses, each followed by the `between` request, and asserts that only about `allowed` get through.
 async fn expect_no_more_guesses(server: &Server, allowed: u64, guess: [&str; 2], between: [&str; 2]) {
     let (began, mut checked) = (Instant::now(), 0);
     for round in 0..20 {

@@ -1,4 +1,4 @@
-//! Requests to the web API and their exact replies, mostly from a single node in this process.
+//! Integration tests for the HTTP API. Most run against a single in-process node.
 
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test fails by panicking")]
 

@@ -17,7 +17,7 @@ use crate::tools::{python, require};
 /// An address outside all private networks (RFC 5737).
 const EXTERNAL_IP: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
 
-/// Families without samples on a single node, and their labels.
+/// Metric families that have samples only in a multi-node cluster, with their labels.
 const MULTI_NODE_ONLY: [(&str, &[&str]); 1] = [("tessera_raft_follower_lag_entries", &["node"])];
 
 const BEGIN: &str = "<!-- metrics: written by the test `api/tests/it/metrics.rs` -->\n";
@@ -121,12 +121,12 @@ const LAGGING_METRIC: &str = "tessera_raft_history_complete_rows";
 /// Sizes are rounded to this step at random thresholds. Free disk space also depends on other processes.
 const STEP: u64 = 65_536;
 
-/// Waits until Raft has published its position in the log, which it does after the answer.
+/// Waits until the Raft metrics show the latest log index. They are updated only after the reply is sent.
 async fn wait_for_raft_metrics(server: &Server) {
     let (store, began) = (server.node.store(), Instant::now());
     loop {
         let (numbers, status) = (store.metrics(), store.status());
-        // The log is complete, and its first entry has the index 0.
+        // No log entries have been purged, and indices start at 0.
         if [numbers.applied_index, status.applied_index, status.last_log_index]
             == [numbers.log_entries - 1; 3]
         {

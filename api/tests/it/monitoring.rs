@@ -64,7 +64,7 @@ async fn the_configuration_is_counted(server: &Server) {
     assert_eq!(value["sync"], Value::Bool(true));
     let numbers = ["ldapresolver", "sqlresolver", "passwdresolver", "policies", "realms"]
         .map(|name| value[name].clone());
-    // The local administrators are an SQL resolver with a realm of its own.
+    // Local administrators count as one SQL resolver and one realm.
     assert_eq!(numbers, [0, 1, 1, 0, 2].map(Value::from));
     let listed = admin.get("/system/getConfig").await.value().as_object().unwrap().len();
     assert_eq!(value["total"], listed);

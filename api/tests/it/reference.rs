@@ -7,7 +7,7 @@ use futures::FutureExt as _;
 use crate::test_cluster::TestCluster;
 use crate::{admin, api_v2, manage, system};
 
-/// Runs every case, even after one has failed, and returns the names of those that did.
+/// Runs all test cases without stopping at a failure, and returns the names of the failed ones.
 macro_rules! failed {
     ($cluster:ident: $($case:path),+ $(,)?) => {{
         let mut failed = Vec::new();

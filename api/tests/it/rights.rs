@@ -19,7 +19,7 @@ use crate::server::{ADMIN, Admin, SEED, Server, TEST_TIMEOUT, TestResponse, form
 
 const TABLE: &str = include_str!("rights/table.txt");
 
-/// The route table, which marks pages.
+/// The source code of the web UI's route table, used to find out which paths are pages.
 const ROUTES: &str = include_str!("../../web/src/routes.rs");
 
 /// Returns true for UI pages, which never accept API keys.
@@ -37,7 +37,7 @@ fn pages() -> impl Iterator<Item = &'static str> {
 }
 
 /// Administrators and their policies: scope, action and realm. Every scope has a policy, so administrators without one
-/// are refused. The first administrator needs none of scope `cluster`, because all of `system` is enough.
+/// are refused. The first administrator needs no `cluster` policy, because full `system` access implies it.
 const ADMINISTRATORS: &[(&str, &[[&str; 3]])] = &[
     (
         ADMIN,
@@ -61,14 +61,14 @@ const ADMINISTRATORS: &[(&str, &[[&str; 3]])] = &[
 ];
 const PASSWORD: &str = "long+enough";
 
-/// The tokens before each line of the table: serial, seed, owner, realms.
+/// The tokens that must exist before each line of the table is tested: serial, seed, owner, realms.
 const TOKENS: [(&str, &str, &str, &str); 3] = [
     ("OURS", "3132333435363738393031323334353637383931", "user=anna&realm=ours", "ours"),
     ("THEIRS", SEED, "user=bert&realm=theirs", "theirs"),
     ("SHARED", "3132333435363738393031323334353637383932", "", "others,ours"),
 ];
 
-/// Parts of the names of the realm `theirs`, its resolver, token and user.
+/// Substrings whose presence in a reply would leak the realm `theirs` or its resolver, token or user.
 const SECRETS: [&str; 2] = ["theirs", "bert"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -190,7 +190,7 @@ impl Line {
         request.body(if self.is_post { Body::from(sent) } else { Body::empty() }).unwrap()
     }
 
-    /// Makes the call and returns what went wrong.
+    /// Sends the request and returns a description of the problem if the result is not as expected.
     async fn check(&self, server: &Server, caller: &Caller) -> Option<String> {
         let mut answer = server.send(self.request(caller)).await;
         let began = std::time::Instant::now();
@@ -405,7 +405,6 @@ async fn table_lists_exactly_the_served_routes() {
     }
 }
 
-/// Every caller in the table exists.
 #[test]
 fn the_table_names_known_callers() {
     let known: BTreeSet<&str> = ADMINISTRATORS.iter().map(|(name, _)| *name).collect();

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-/// Modules that only group others, as package and module. Each of their children counts as a module of its own.
+/// Modules that only group submodules, as (package, module). The cycle check treats each submodule separately.
 const GROUPS: &[(&str, &str)] = &[
     ("tessera-core", "decide"),
     ("tessera-api-calls", "linotp"),
@@ -54,7 +54,7 @@ fn packages() -> BTreeMap<String, Value> {
     packages.iter().map(|package| (package["name"].as_str().unwrap().to_owned(), package.clone())).collect()
 }
 
-/// Returns the files in a package's `src`, by their path in it.
+/// Returns the contents of the files in a package's `src` directory, keyed by relative path.
 fn sources(package: &Value) -> BTreeMap<PathBuf, String> {
     let root = Path::new(package["manifest_path"].as_str().unwrap()).with_file_name("src");
     let (mut pending, mut files) = (vec![root.clone()], BTreeMap::new());

@@ -61,7 +61,7 @@ async fn bodies_are_checked() {
 
 /// Serves on a reserved port until the returned sender stops the server or is dropped.
 async fn listen(server: &Server) -> (SocketAddr, watch::Sender<ServerState>, JoinHandle<()>) {
-    // No other test may get the port after the server has closed it.
+    // Use a reserved port so that no other test can bind it after the server stops.
     let listener = TcpListener::bind(("127.0.0.1", free_ports(1))).await.unwrap();
     let (address, (phase, phases)) = (listener.local_addr().unwrap(), watch::channel(ServerState::Normal));
     (address, phase, tokio::spawn(serve(listener, None, server.router.clone(), phases)))
@@ -151,7 +151,7 @@ async fn draining_server_replies_and_closes_connections() {
         assert_eq!(stream.read(&mut [0; 1]).await.unwrap(), 0, "closed after the reply");
     }
 
-    // A stopped server waits only briefly for such a request.
+    // Pause the clock, because a stopped server keeps idle connections open only briefly.
     let clock = StoppedClock::new();
     phase.send_replace(ServerState::Stopped);
     let reply = exchange(&mut idle, REQUEST).await;

@@ -53,7 +53,7 @@ impl Section {
         }
     }
 
-    /// Returns the shortcut key that follows `g`.
+    /// Returns the second key of the section's keyboard shortcut. The first key is always `g`.
     const fn key(self) -> &'static str {
         match self {
             Self::Tokens => "t",

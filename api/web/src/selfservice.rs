@@ -1,5 +1,5 @@
-//! The self-service portal under `/selfservice/`. Handlers run the same requests as `/userservice`, under the same
-//! names in the audit log.
+//! The self-service portal under `/selfservice/`. Its handlers run the same requests as the `/userservice` API and
+//! use the same action names in the audit log.
 //!
 //! Forms send their action in the `do` field. The response is a redirect, unless it shows a one-time secret such as
 //! a seed.

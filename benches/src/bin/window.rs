@@ -27,8 +27,8 @@ fn time(window: u32, work: impl Fn()) -> f64 {
     start.elapsed().as_secs_f64() * 1e6 / f64::from(iterations)
 }
 
-/// Times both functions in alternation, so that a busy host slows them equally. Returns the microseconds of
-/// the round with the median ratio.
+/// Times both functions alternately, so that host load affects them equally. Returns both timings, in microseconds,
+/// from the round in which their ratio was the median.
 fn time_interleaved(window: u32, one: impl Fn(), other: impl Fn()) -> (f64, f64) {
     let mut rounds: Vec<_> = (0..ROUNDS).map(|_| (time(window, &one), time(window, &other))).collect();
     rounds.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
@@ -44,7 +44,7 @@ fn openssl(hash: &str) -> f64 {
     8e6 / bytes_per_second
 }
 
-/// Runs two compressions for the key and two per counter. They are independent, so this is a lower bound.
+/// Runs only the hash compressions of an OTP search (two for the key, two per counter), as a lower bound on its cost.
 fn compressions(hash: HashAlgorithm, window: u32) {
     for _ in 0..2 + 2 * window {
         match hash {

@@ -6,9 +6,9 @@ use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 const FIRST_PORT: u16 = 10_000;
 const PORT_COUNT: u16 = 4000;
 
-/// Reserves consecutive ports, for TCP and UDP on every local address, until this process ends. Returns the first.
+/// Reserves `count` consecutive TCP and UDP ports on all local addresses until the process exits. Returns the first.
 ///
-/// Each port is reserved by binding a UDP socket at a fixed offset, which keeps other tests out but not the server.
+/// A UDP socket bound at a fixed offset from each port acts as a lock between tests. The port itself stays free.
 #[expect(clippy::panic, reason = "only tests and benchmarks call this")]
 pub fn free_ports(count: u16) -> u16 {
     let reserve = |port| {

@@ -11,7 +11,7 @@ use crate::http;
 use crate::process::{self, Signal};
 use crate::wait;
 
-/// The maximum that the configuration allows.
+/// The longest commit timeout that the configuration allows.
 const COMMIT_TIMEOUT_MS: &str = "60000";
 
 /// Minimum interval between state comparisons (`checkpoint_seconds`).
@@ -182,7 +182,7 @@ impl Cluster {
         let node_layout = &self.node(id)?.layout;
         let log = OpenOptions::new().create(true).append(true).open(&node_layout.log)?;
         let mut command = Command::new(&self.program);
-        // However this process exits, the pipe closes, which stops the node.
+        // The pipe closes whenever the harness exits, even on a crash, and the node then shuts down.
         command.args(["server", "--stop-with-parent", "--config"]).arg(&node_layout.config);
         command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
         // Variables meant for the harness or another server must not reach these nodes.

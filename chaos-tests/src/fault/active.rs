@@ -40,7 +40,7 @@ impl ActiveFaults {
         cluster.fill_disk(id, real)
     }
 
-    /// Invites and starts a node; the next fault may disturb its admission, catching up or promotion.
+    /// Creates a join token and starts a new node without waiting, so that the next fault can disrupt the join.
     pub(super) async fn start_joining_node(&mut self, cluster: &mut Cluster) -> Result<()> {
         let status = cluster.cluster_client().await?.client().cluster_status().await?;
         let peer = status.nodes.first().context("the cluster has no nodes")?.raft_addr.clone();
@@ -59,7 +59,7 @@ impl ActiveFaults {
         }
         for id in self.full_disks {
             cluster.free_disk(id)?;
-            // A node that kept running may have missed non-critical writes, so restart it as an operator would.
+            // A node that survived a full disk may have lost non-critical writes, so restart it as an operator would.
             if cluster.running().contains(&id) {
                 cluster.kill(&[id]).await?;
             }

@@ -21,8 +21,8 @@ pub struct NodeDigest {
     pub digest: String,
 }
 
-/// Waits until all nodes report the same checkpoint and compares them. Returns how many were compared; 0 if the program
-/// under test reports none.
+/// Waits until all nodes report the same checkpoint, then compares their digests. Returns the number of nodes
+/// compared, or 0 if the binary under test does not report digests.
 pub async fn check(node_clients: &[TestClient], nodes: usize) -> Result<usize> {
     let digests = wait::until("all nodes to report the same checkpoint", || async {
         let status = node_clients.first()?.client().call(Method::Get, "/cluster/status", &[]).await.ok()?;

@@ -87,7 +87,7 @@ pub fn check(record: &Record) -> Report {
         }
     }
     for reading in &record.reads {
-        // Tokens without any login prove nothing.
+        // Ignore reads of tokens that have no login attempts.
         if let Some(calls) = tokens.get_mut(reading.serial.as_str()) {
             calls.push((read_call(reading), format!("{reading:?}")));
         }
@@ -190,7 +190,7 @@ mod tests {
         expect(&too_late, &[], 1);
     }
 
-    /// Without the reply table, a wrong OTP gets the correct response but is counted twice.
+    /// Without deduplication of retried proposals, a wrong OTP is correctly rejected but counts as two failures.
     #[test]
     fn detects_rejection_counted_twice() {
         let refused = [attempt(0, 9, 1, Wrong, Rejected)];

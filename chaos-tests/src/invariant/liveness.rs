@@ -1,7 +1,7 @@
 //! After the faults have ended, the cluster heals.
 //!
-//! At every node a fresh login succeeds within a deadline, and all nodes list the same tokens with the same counters.
-//! Every list waits for a read barrier, so without load the lists cannot differ.
+//! On every node, a new login must succeed within a deadline, and all nodes must list the same tokens and counters.
+//! Listing uses a read barrier, so the results must be identical once the load has stopped.
 
 use anyhow::{Result, bail};
 

@@ -13,10 +13,10 @@ use crate::oracle::Token;
 use crate::test_client::TestClient;
 use crate::{http, wait};
 
-/// Longer than the cycle in which a leader without quorum pauses and resumes its heartbeats.
+/// How long a node must stay not ready. Exceeds one heartbeat pause/resume cycle of a leader that has lost quorum.
 const STABLE_PERIOD: Duration = Duration::from_secs(3);
 
-/// Waits until a node is ready and accepts a login with the next of these unused tokens.
+/// Waits until the node reports ready and accepts a login with an unused token.
 pub async fn wait_until_serving(
     cluster: &mut Cluster,
     client: &TestClient,

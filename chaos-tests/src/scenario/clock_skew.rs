@@ -25,7 +25,7 @@ const DAY: i64 = 24 * HOUR;
 /// Long enough for a node's readings of its peers' clocks to expire.
 const SETTLE_TIME: Duration = Duration::from_millis(1_500);
 
-/// Steps every node's clock, then all of them.
+/// Shifts each node's clock in turn, then all clocks at once.
 pub async fn run() -> Result<ScenarioReport> {
     scenario::run("clock_skew", 3, scenario).await
 }
@@ -55,7 +55,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     cluster.clear_fault(successor, "clock-step-ms")?;
     wait::pause(SETTLE_TIME).await;
 
-    // Run this right after the restart: during its first minute, a node does not move the state's time backwards.
+    // This must run right after the restart: a node never moves cluster time backwards in its first minute of uptime.
     for node in cluster.ids() {
         for step in [90 * SECOND, 5 * HOUR, DAY, -DAY] {
             scenario::progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
@@ -130,7 +130,7 @@ fn step_clock(cluster: &mut Cluster, node: u64, step_ms: i64) -> Result<()> {
     cluster.set_fault(node, &format!("clock-step-ms {step_ms}"))
 }
 
-/// Each token logs in once: a second OTP would have to wait for the next time step.
+/// A pool of TOTP tokens. Each is used only once, because a second login would have to wait for the next time step.
 struct Users {
     tokens: std::vec::IntoIter<Token>,
 }

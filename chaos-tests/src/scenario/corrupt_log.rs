@@ -49,7 +49,7 @@ async fn scenario(
     let follower = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
     match part {
         LogPart::Middle => cluster.kill(&[follower]).await?,
-        // A kill may leave a last record that was never acknowledged, which the node rightly discards.
+        // Stop gracefully. After a kill, the last record might be unacknowledged, and the node could safely discard it.
         LogPart::Tail => cluster.terminate(follower).await?,
     }
 

@@ -1,5 +1,5 @@
-//! Leaders are killed while clients repeat each login under its `Idempotency-Key` until it is answered: every login
-//! succeeds, although some clients never got the answer to their first attempt.
+//! Kills leaders while clients retry each login with the same `Idempotency-Key`. Every login must succeed, even if the
+//! response to its first attempt was lost.
 
 use std::time::Duration;
 

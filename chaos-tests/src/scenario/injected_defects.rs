@@ -1,7 +1,7 @@
 //! Tests the harness on known defects (`raft/src/fault_injection.rs`).
 //!
-//! Each is injected in all nodes and must be found by the invariant meant for it. Without the defect, the same scenario
-//! must find nothing.
+//! Each defect is injected into all nodes and must be detected by the corresponding invariant. Without the defect, the
+//! same scenario must report no violations.
 //!
 //! This shows that passing the invariants in the other scenarios is meaningful.
 
@@ -23,11 +23,11 @@ use crate::wait;
 /// Number of requests that must complete before a fault is injected.
 const WARMUP_REQUESTS: usize = 200;
 
-/// How long entries are reported durable before they are written: well below an election timeout, since an election
-/// waits for the log.
+/// Makes nodes acknowledge log entries 200 ms before flushing them. The delay must stay well below the election
+/// timeout, because elections wait for the log to be flushed.
 const EARLY_ACK_FAULT: &str = "report-before-flush-ms 200";
 
-/// About half of the kills lose nothing, because a node that had written the acknowledged entries is elected.
+/// Maximum number of attempts. About half of the kills lose no data, because the new leader had flushed all entries.
 const KILLS_MAX: usize = 20;
 
 /// Number of times that the leader's responses are dropped.

@@ -15,7 +15,7 @@ use crate::wait;
 /// Default for `TESSERA_KILL_ROUNDS`.
 const ROUNDS: u64 = 15;
 
-/// Administrators enrolling at once.
+/// Number of clients that enroll tokens concurrently.
 const ADMINISTRATORS: u64 = 8;
 
 pub async fn run() -> Result<ScenarioReport> {

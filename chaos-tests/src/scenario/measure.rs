@@ -20,7 +20,7 @@ use crate::wait;
 const CLIENTS: usize = 16;
 const TOKENS_PER_CLIENT: usize = 8;
 
-/// How long to observe after the leader stops. Any longer gap would be a bug.
+/// How long to keep measuring after the leader stops. Downtime longer than this would be a bug.
 const OBSERVATION_PERIOD: Duration = Duration::from_millis(2_500);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

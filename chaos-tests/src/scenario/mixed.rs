@@ -160,7 +160,7 @@ impl Tokens {
     }
 }
 
-/// Faults in random order, each once before any repeats.
+/// Yields faults in random order, without repeating any until all have been used.
 struct ShuffledFaults {
     all: Vec<Fault>,
     remaining: Vec<Fault>,

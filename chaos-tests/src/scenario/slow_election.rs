@@ -1,6 +1,6 @@
 //! Kills the leader while the other nodes' disks are too slow to persist a vote within the usual timeout.
 //!
-//! Some node must stay ready as long as a login can still wait for the election. After that, all must report not ready.
+//! At least one node must report ready while logins can still wait out the election. After that, none may report ready.
 
 use std::time::{Duration, Instant};
 
@@ -13,11 +13,11 @@ use crate::history::Outcome;
 use crate::scenario::{self, ScenarioReport};
 use crate::{http, load, wait};
 
-/// Twice as long as a candidate usually waits for a vote.
+/// Delays each disk sync by twice the usual vote timeout.
 const SLOW_DISK: &str = "sync-delay-ms 600";
 /// An election needs several sequential writes, so this delay makes it exceed the commit timeout.
 const VERY_SLOW_DISK: &str = "sync-delay-ms 2000";
-/// Longer than a partitioned node keeps reporting ready.
+/// How long readiness is monitored. It exceeds the time that a partitioned node takes to report not ready.
 const OBSERVATION_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// How long the election lasts.

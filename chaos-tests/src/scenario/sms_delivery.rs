@@ -87,7 +87,7 @@ fn serial(round: u64) -> String {
     format!("SMS{round}")
 }
 
-/// Sets up the provider and one token per round, using the round as the phone number.
+/// Sets up the SMS provider and one token per round. Each token's phone number is its round number.
 async fn prepare(client: &TestClient, gateway: &SmsGateway, rounds: u64) -> Result<()> {
     let config = format!("{{\"URL\": \"{}\"}}", gateway.url());
     let provider = [
@@ -111,7 +111,7 @@ async fn prepare(client: &TestClient, gateway: &SmsGateway, rounds: u64) -> Resu
     Ok(())
 }
 
-/// Has a node send a message, kills it before the gateway answers, and restarts it.
+/// Triggers an SMS on a node, kills the node before the gateway responds, and restarts it.
 async fn kill_while_sending(
     cluster: &mut Cluster,
     gateway: &SmsGateway,

@@ -1,7 +1,7 @@
 //! A rolling upgrade from a released binary, under load and without a failed login.
 //!
-//! Each version leads the mixed cluster and sends a snapshot to the other. Both binaries must be debug builds, because
-//! forcing a snapshot requires a fault switch.
+//! The old and new versions each take a turn as leader and send a snapshot to the other. Both binaries must be debug
+//! builds, because forcing a snapshot requires a fault switch.
 
 use std::path::Path;
 
@@ -65,7 +65,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
 /// Keeps `follower` down until `leader` has purged the entries that it lacks.
 async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64) -> Result<()> {
     let leader_id = leader.to_string();
-    // openraft postpones a purge while a request for those entries is in flight, so the log may still suffice.
+    // Retry, because openraft delays purging entries that are being replicated, and then no snapshot is needed.
     for _ in 0..SNAPSHOT_ATTEMPTS {
         if cluster.wait_leader().await? != leader {
             operator::run_ok(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;

@@ -1,4 +1,4 @@
-//! Zone labels: `cluster status` warns about a zone with a majority, and leadership moves to the preferred zone.
+//! Checks that `cluster status` warns if one zone has most voters, and that leadership moves to the preferred zone.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -8,7 +8,7 @@ use crate::environment::SeededRng;
 use crate::scenario::{self, ScenarioReport};
 use crate::{invariant, operator, wait};
 
-/// Puts two nodes in one zone and prefers the other zone, under load.
+/// Runs under load with two nodes in one zone, and makes the third node's zone the preferred leader zone.
 pub async fn run() -> Result<ScenarioReport> {
     scenario::run("zones", 3, scenario).await
 }

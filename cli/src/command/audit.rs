@@ -128,8 +128,8 @@ async fn verify_nodes(connected: AdminClient, format: Format) -> anyhow::Result<
     Ok(())
 }
 
-/// Like [`verify`], but requests a signature before reporting an unsigned log: a healthy cluster has none
-/// during its first minute.
+/// Like [`verify`], but if the log is unsigned, asks the cluster to sign it and tries again. Even a healthy cluster
+/// has no signature during its first minute.
 async fn verify_signed(client: &Client, node: String, url: String) -> NodeResult {
     let outcome = verify(client, node, url).await;
     if !outcome.is_unsigned() {

@@ -71,8 +71,8 @@ impl Completion {
     }
 }
 
-/// Adds dynamic name completion to clap's static script: by option in `bash` and `fish`, by value name in
-/// `zsh`.
+/// Extends clap's static script to complete names fetched from the server. Arguments are matched by option name in
+/// `bash` and `fish`, and by value name in `zsh`.
 fn add_name_completion(shell: Shell, script: &str) -> String {
     match shell {
         Shell::Bash => {

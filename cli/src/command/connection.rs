@@ -52,7 +52,7 @@ pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> any
     runtime.block_on(command)
 }
 
-/// An authenticated client, and the saved session to replace if the server renews it.
+/// An authenticated client. Tracks its saved session so that the file can be updated when the server renews it.
 pub(super) struct AdminClient {
     pub(super) client: Client,
     saved: Option<Session>,
@@ -113,8 +113,8 @@ impl Connection {
         })
     }
 
-    /// Returns the PEM CA certificates to trust instead of the public CAs: from the options, or else from a
-    /// login at the same URLs.
+    /// Returns the PEM CA certificates to trust instead of the public CAs. They come from the options or, if not
+    /// given, from a saved login to the same URLs.
     ///
     /// Node URLs reported by a cluster are not considered. Otherwise one cluster could vouch for a server
     /// that then receives another cluster's password.
@@ -140,7 +140,7 @@ impl Connection {
         session_file::path().map_or_else(|| Ok(Sessions::default()), |path| session_file::load(&path))
     }
 
-    /// Returns the saved session for `--url`, or the default session without that option.
+    /// Returns the saved session for `--url`, or the default session if no URL was given.
     pub(super) fn saved(&self) -> anyhow::Result<Option<SavedSession>> {
         Ok(Self::sessions()?.for_urls(&self.url).cloned())
     }

@@ -99,7 +99,7 @@ async fn nodes(client: &Client) -> Vec<String> {
     }
 }
 
-/// Makes the session at a server the default for commands without a URL.
+/// Makes the saved session for `url` the default for commands that specify no URL.
 fn select_session(url: &str, connection: &Connection) -> anyhow::Result<()> {
     let path = session_file::path()
         .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;

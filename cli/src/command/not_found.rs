@@ -5,7 +5,7 @@ use crate::output::{self, Format};
 /// Reports a missing object. Scripts get the message on standard error and still receive their empty list.
 ///
 /// # Errors
-/// If text output goes to a terminal.
+/// Returns the message as an error when printing text to a terminal.
 pub(super) fn report(format: Format, text: &str) -> anyhow::Result<()> {
     anyhow::ensure!(format == Format::Json || output::terminal_width().is_none(), "{text}");
     output::note(text);

@@ -42,7 +42,7 @@ pub(crate) enum Policy {
         action."
     )]
     Check(Check),
-    /// Explain why each policy with an action does or does not apply to a request.
+    /// Explain why each policy that contains the given action does or does not apply to a request.
     #[command(after_help = "Example:\n  tessera policy explain otppin --scope authentication \\\n    \
         --owner alice --realm demo --client 10.0.0.1")]
     Explain(Check),

@@ -111,7 +111,7 @@ impl Provider {
     }
 }
 
-/// Turns the server's reason into the command's error.
+/// Converts a failure message from the server into an error.
 fn into_error(outcome: Result<(), String>) -> anyhow::Result<()> {
     outcome.map_err(anyhow::Error::msg)
 }

@@ -72,8 +72,8 @@ impl Realm {
     }
 }
 
-/// Distinguishes an empty realm from a missing one. Skips the check for patterns, and for administrators who
-/// may not list realms.
+/// Checks that the realm exists, so that a typo is not mistaken for an empty realm. Skipped for wildcard patterns and
+/// for administrators who may not list realms.
 ///
 /// # Errors
 /// If the realm does not exist and text output goes to a terminal.
@@ -93,7 +93,7 @@ fn has_name(realm: &str, name: &str) -> bool {
 /// Builds the prompt for deleting a realm, including the number of its tokens visible to the administrator.
 async fn deletion_prompt(client: &Client, name: &str) -> anyhow::Result<String> {
     let tokens = match count_tokens(client, name).await {
-        // Reveals nothing about tokens that the administrator may not see.
+        // Omit the count, to avoid revealing tokens that the administrator may not see.
         Ok(TokenCount { number: 0, .. }) | Err(ClientError::Api { .. }) => String::new(),
         Ok(TokenCount { number, all: false }) => {
             format!(" At least {number} of its tokens will be removed from it.")
@@ -166,8 +166,7 @@ impl Set {
     }
 }
 
-/// Expands resolver names into the full specifications that `setRealm` expects. A value with a dot is already
-/// one.
+/// Expands resolver names into the full specifications that `setRealm` expects. Values with a dot are left as is.
 async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec<String>> {
     if names.iter().all(|resolver| resolver.contains('.')) {
         return Ok(names.to_vec());

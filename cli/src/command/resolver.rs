@@ -47,8 +47,8 @@ pub(super) fn format_resolvers(specifications: &[String]) -> String {
     specifications.iter().map(display).collect::<Vec<_>>().join(", ")
 }
 
-/// Distinguishes an empty resolver from a missing one. Skips the check for administrators who may not list
-/// resolvers.
+/// Checks that the resolver exists, so that a typo is not mistaken for an empty resolver. Skipped for administrators
+/// who may not list resolvers.
 ///
 /// # Errors
 /// If the resolver does not exist and text output goes to a terminal.
@@ -130,7 +130,7 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
     }
 }
 
-/// The flags that can fix each cause.
+/// The command-line flags to suggest for each cause of a failed connection test.
 const FAILURE_HINTS: &[(FailureCause, &str)] = &[
     (FailureCause::AnonymousBindRefused, "--account"),
     (FailureCause::CredentialsRefused, "--account and --secret-file"),

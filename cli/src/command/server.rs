@@ -1,4 +1,4 @@
-//! `tessera server`: the composition root of a node.
+//! `tessera server`: wires up a node's components and runs it.
 //!
 //! Replication has its own runtime inside the store. HTTP, resolvers and password hashing share the runtime
 //! created here.
@@ -27,7 +27,7 @@ use crate::{exit, output};
 const OPEN_FILES_MIN: u64 = 256;
 /// Added to the commit timeout to get the shutdown grace period for in-flight requests.
 ///
-/// A few requests, such as large imports, may take up to [`REQUEST_TIMEOUT_FACTOR`] commits and are aborted.
+/// Slow requests such as large imports may need up to [`REQUEST_TIMEOUT_FACTOR`] commit timeouts, and are aborted.
 const SHUTDOWN_MARGIN: Duration = Duration::from_secs(5);
 /// The minimum shutdown grace period for in-flight requests.
 const SHUTDOWN_GRACE_MIN: Duration = Duration::from_secs(10);
@@ -272,7 +272,7 @@ async fn reload_certificates(https: Tls, node: Node) {
     let Some(files) = &node.config().http.tls else { return };
     let mut current_pem = None;
     loop {
-        // The two files do not match while only one has been replaced; the next check picks up both.
+        // Loading fails if only one of the two files has been replaced so far. The next check will retry.
         if let Ok(material) = tls::load_server(&files.certificate, &files.private_key)
             && current_pem.as_ref() != Some(&material.certificate_pem)
         {

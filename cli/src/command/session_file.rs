@@ -50,14 +50,13 @@ fn overlap(urls: &[String], others: &[String]) -> bool {
     others.iter().any(|url| urls.contains(&normalize(url)))
 }
 
-/// The contents of the session file. The default session is at the top level, where version 0.1.0 stores its
-/// only one.
+/// The contents of the session file. The default session is at the top level for compatibility with version 0.1.0.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Sessions {
     /// The latest login's session, which commands without a URL use.
     #[serde(flatten)]
     current: Option<SavedSession>,
-    /// Sessions at other clusters.
+    /// Sessions for other clusters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     others: Vec<SavedSession>,
 }
@@ -92,7 +91,7 @@ impl Sessions {
         all.next().filter(|_| all.next().is_none())
     }
 
-    /// Adds a login's session, replacing any other one at the same cluster.
+    /// Adds a new session, replacing any existing session for the same cluster.
     fn add(&mut self, new: SavedSession) {
         self.others.extend(self.current.take());
         self.others.retain(|saved| !new.is_valid_at(&saved.urls) && !saved.is_valid_at(&new.urls));
@@ -106,7 +105,7 @@ impl Sessions {
         self.others.retain(|saved| saved.urls != urls);
     }
 
-    /// Makes a session at one of these servers the default.
+    /// Makes the session that matches `urls` the default. Returns `false` if there is none.
     fn choose(&mut self, urls: &[String]) -> bool {
         let Some(selected) = self.for_urls(urls).map(|saved| saved.urls.clone()) else { return false };
         let all: Vec<SavedSession> = self.current.take().into_iter().chain(self.others.drain(..)).collect();
@@ -117,7 +116,7 @@ impl Sessions {
         true
     }
 
-    /// Replaces only the session that was renewed: another command may have renewed or ended it, or logged in again.
+    /// Replaces `before` with `after`. Does nothing if another command has already replaced or removed `before`.
     fn renew(&mut self, before: &Session, after: Session) -> bool {
         let mut all = self.current.iter_mut().chain(&mut self.others);
         let Some(saved) = all.find(|saved| saved.session.is_same(before)) else { return false };
@@ -163,7 +162,7 @@ pub(super) fn renew(path: &Path, before: &Session, after: Session) -> anyhow::Re
     change(path, |sessions| sessions.renew(before, after)).map(drop)
 }
 
-/// Makes a session at one of these servers the default; `false` if there is none.
+/// Makes the saved session that matches `urls` the default. Returns `false` if there is none.
 pub(super) fn choose(path: &Path, urls: &[String]) -> anyhow::Result<bool> {
     change(path, |sessions| sessions.choose(urls))
 }

@@ -80,7 +80,7 @@ impl Timestamp {
         self.start.seconds()
     }
 
-    /// Returns the Unix timestamp of 23:59 if only a date was given, and of the start otherwise.
+    /// Returns the Unix timestamp, defaulting to 23:59 if only a date was given.
     pub(super) fn last_minute(&self) -> u64 {
         const TO_LAST_MINUTE: u64 = 86_400 - 60;
         if self.iso == self.day() { self.seconds().saturating_add(TO_LAST_MINUTE) } else { self.seconds() }
@@ -154,7 +154,7 @@ pub(super) fn now() -> UnixMillis {
 mod tests {
     use super::*;
 
-    /// date -u -d @1795293192 +%FT%T
+    /// The expected values were computed with `date -u -d @1795293192 +%FT%T`.
     const NOW: UnixMillis = UnixMillis(1_795_293_192_620);
 
     #[test]

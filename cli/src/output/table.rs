@@ -6,7 +6,7 @@ use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 const GAP: usize = 2;
 /// Cells up to this width are wrapped only as a last resort.
 const UNWRAPPED_MAX: usize = 16;
-/// Indentation of text that is moved below its row.
+/// Indentation of long text that is printed underneath its row.
 const INDENT: usize = 4;
 
 /// A header and rows. Cells must not contain control characters.
@@ -33,16 +33,16 @@ impl Table {
         self.wrap_rows(max_width).concat()
     }
 
-    /// Like [`Self::fit_to_width`], but moves the last column below its rows if words would otherwise be split.
+    /// Like [`Self::fit_to_width`], but prints the last cell underneath each row if that avoids splitting words.
     pub(super) fn fit_with_text_below(mut self, max_width: usize) -> Vec<String> {
         let has_texts = self.rows.iter().skip(1).any(|row| row.last().is_some_and(|text| !text.is_empty()));
         self.drop_empty();
-        // If the text column was empty, it has been dropped and another column is last.
+        // An empty text column was dropped above, so there is nothing to move.
         if !has_texts || min_width(&self.column_widths(), GAP) <= max_width {
             return self.wrap_rows(max_width).concat();
         }
         let texts: Vec<Option<String>> = self.rows.iter_mut().map(Vec::pop).collect();
-        // Text below its row needs no header.
+        // Omit the header of the column that is printed underneath the rows.
         let below = texts
             .iter()
             .skip(1)

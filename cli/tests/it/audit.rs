@@ -22,7 +22,7 @@ fn check(env: &DevCluster, audit_log: &str) -> (Option<i32>, String) {
 fn verification_fails_unless_rows_are_signed_with_the_key() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "site", 3);
-    // The leader signs on its own only after a minute.
+    // The log is still unsigned here: the leader's first automatic signature takes a minute.
     let report = env.json(&["audit", "verify"]);
     assert!(
         report["nodes"].as_array().unwrap().iter().all(|node| node["signed"].as_u64() > Some(0)),
@@ -88,7 +88,7 @@ fn the_audit_log_is_searched_exported_and_verified_offline() {
         "{table}"
     );
 
-    // Any client can cause audit rows, and a login can contain any characters.
+    // Any client can trigger an audit entry, and its login name may contain arbitrary characters.
     let login = "eve\n99  2026-01-01 00:00:00\u{1b}[2J";
     let urls = env.urls.join(",");
     tessera(&["token", "check", "--owner", login, "123456", "--url", &urls]).output().unwrap();

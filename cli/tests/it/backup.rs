@@ -184,7 +184,7 @@ fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
     restore_with_included_key(temp.path(), &env, &other, &backup_key);
 }
 
-/// The cluster key file is restored from the backup if there is none.
+/// Checks that a missing cluster key file is restored from the backup.
 fn restore_with_included_key(temp: &Path, source: &DevCluster, file: &str, backup_key: &str) {
     let mut target = empty_cluster(temp, "target", 1, source);
     let key_file = target.path("cluster.key");

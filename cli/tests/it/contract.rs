@@ -15,7 +15,7 @@ const EXAMPLES: &str = "5";
 /// No reply may be a 5xx, or have an undocumented status, type or shape.
 const CHECKS: &str =
     "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance";
-/// Calls that would stop the node or remove the key it works with.
+/// Endpoints that would disrupt the test by changing the membership, leader, cluster key or session.
 const EXCLUDED_PATHS: [&str; 5] =
     ["/cluster/leave", "/cluster/remove", "/cluster/transfer", "/cluster/keys/rotate", "/admin/logout"];
 const SCOPES: [&str; 10] = [
@@ -45,12 +45,12 @@ fn replies_match_the_openapi_schema() {
     let key = json(&arguments, directory.path())["key"].as_str().unwrap().to_owned();
     let seed = std::env::var("TESSERA_CONTRACT_SEED").unwrap_or_else(|_| SEED.to_owned());
     let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
-    // The phase `coverage` has no limit on its requests and takes minutes.
+    // Skip the `coverage` phase, which sends an unbounded number of requests and takes minutes.
     let fixed = vec!["--phases", "fuzzing", "--max-examples", EXAMPLES];
     let limit_args = seconds.as_deref().map_or(fixed, |seconds| vec!["--max-time", seconds]);
     let output = Command::new("schemathesis")
         .current_dir(directory.path())
-        // The order of Python's sets depends on this.
+        // Make Python's set iteration order deterministic.
         .env("PYTHONHASHSEED", "0")
         .args(["run", &format!("{url}/openapi.json"), "--checks", CHECKS, "--seed", &seed])
         .args(limit_args)

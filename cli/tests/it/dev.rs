@@ -25,8 +25,8 @@ pub(crate) fn command(directory: &Path, args: &[&str]) -> Command {
 
 /// Creates the files of a cluster without starting it, and adds [`LONG_TIMEOUTS`] to each node's configuration.
 ///
-/// `tessera dev` does not pass these settings to its nodes, but keeps existing files. It writes them all before it opens the
-/// first node's log, and fails there if that is a directory.
+/// `tessera dev` has no option for these settings, but it keeps existing files. To make it write its files and then
+/// exit, this function puts a directory where the first node's log file should be.
 fn prepare(directory: &Path, args: &[&str]) {
     let log = directory.join("node-1/node.log");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&log).unwrap();

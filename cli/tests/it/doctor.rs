@@ -42,7 +42,7 @@ fn codes(findings: &[Value]) -> Vec<&str> {
     codes
 }
 
-/// Commands, and the finding that each causes.
+/// Commands that weaken the configuration, each paired with the finding that it triggers.
 const WEAKNESSES: [(&str, &str); 13] = [
     ("config set PassOnUserNotFound True", "pass_on_user_not_found"),
     ("config set PassOnUserNoToken True", "pass_on_user_no_token"),
@@ -96,11 +96,11 @@ fn each_printed_fix_removes_its_finding() {
         expected.retain(|code| finding["code"] != *code);
         assert_eq!(codes(&shell.doctor().1), expected, "{command}");
     }
-    // A development cluster has no HTTPS, which is a warning on a loopback address.
+    // A development cluster has no HTTPS. On a loopback address, that is only a warning.
     let (exit_code, findings) = shell.doctor();
     assert_eq!((exit_code, codes(&findings)), (Some(0), vec!["plain_http"]));
 
-    // The nodes move behind a proxy that terminates TLS.
+    // Reconfigure the nodes as if they were behind a TLS-terminating proxy.
     env.stop();
     for id in 1..=3 {
         let file = env.path(&format!("node-{id}/node.toml"));

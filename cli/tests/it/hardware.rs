@@ -154,7 +154,7 @@ fn change_by_filter(fixture: &Fixture) {
     assert_eq!(fixture.run_ok("token reset X1", ""), "1 token reset\n");
 }
 
-/// RFC 4226 appendix D.
+/// The expected OTPs come from RFC 4226 appendix D.
 fn list_next_otps(fixture: &Fixture) {
     let seed = "3132333435363738393031323334353637383930";
     let users = fixture.temp.path().join("users");

@@ -86,7 +86,7 @@ fn user_import_previews_removals(files: &Files<'_>) {
     assert!(files.import(&all, "user", &staff).0.ends_with("2 unchanged"), "nothing was changed");
 }
 
-/// Imports a Microsoft Entra file whose users log in here without their domain.
+/// Imports a Microsoft Entra file. Its user names include a domain, but the local logins do not.
 fn token_import_assigns_owners(files: &Files<'_>) {
     files.operator.run_ok(&["realm", "set", "office", "--resolver", "staff"]);
     let text = format!(

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use crate::dev::{Dev, PASSWORD, cluster_file, json};
 use crate::support::WAIT_LIMIT;
 
-/// Memory growth allowed while serving ten token lists, which total a gigabyte of text with 100,000 tokens.
+/// Memory growth allowed while serving ten token lists. With 100,000 tokens, the responses total about 1 GB.
 const GROWTH_KIB: u64 = 150 * 1024;
 
 /// A response's status line and headers, and its body length (`None` if truncated).
@@ -19,8 +19,8 @@ struct Reply {
     end: String,
 }
 
-/// Sends a request and discards most of the response. Completeness is judged by the length or the final
-/// chunk.
+/// Sends a request and keeps only the headers and the end of the body. Truncation is detected from the content
+/// length or a missing final chunk.
 fn send_request(port: u16, target: &str, key: &str) -> Reply {
     let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     stream.set_read_timeout(Some(WAIT_LIMIT)).unwrap();
@@ -57,7 +57,7 @@ fn peak_kib(pid: u64) -> u64 {
     line.trim().trim_end_matches(" kB").parse().unwrap()
 }
 
-/// Uses too few tokens to exceed the memory limit; `soak::lists` covers that.
+/// This data set is too small to test the memory limit; see `soak::lists` for that.
 #[test]
 fn concurrent_lists_are_complete_and_do_not_block_logins() {
     list_ten_times_during_logins(2000);

@@ -15,7 +15,7 @@ use crate::support::WAIT_LIMIT;
 
 /// Login attempts per user who depends on an external service.
 const TRIES: usize = 3;
-/// Users of the realm `office`, kept in a file. Only the first two need no other server.
+/// The users of the file-backed realm `office`. All but the first two depend on an external server.
 const USERS: [&str; 7] = ["ada", "ben", "cara", "dora", "emil", "finn", "gina"];
 
 /// Accepts connections and packets but never answers.
@@ -83,7 +83,7 @@ async fn set_resolvers(env: &Fixture, dead: &Blackhole) {
     }
 }
 
-/// Adds message providers, and tokens that other servers check.
+/// Adds message providers, as well as tokens that are validated by external servers.
 async fn set_servers(env: &Fixture, dead: &Blackhole, mail_port: u16) {
     let (port, url) = (dead.port(), format!("http://127.0.0.1:{}", dead.port()));
     let sms = json!({ "server": "127.0.0.1", "port": port, "system_id": "otp", "password": "x" }).to_string();

@@ -1,4 +1,4 @@
-//! An independent phone implementation pairs with tokens, and confirms and declines logins, on three nodes.
+//! Tests pairing, login approval and login denial on three nodes, using an independent simulation of the phone app.
 
 use std::process::Command;
 

@@ -89,7 +89,7 @@ fn shrink_succeeds_before_the_first_installation() {
     let shrink = ["cluster", "shrink", "--keep", "otp1:7580", "--wait", "0", "--until-now", &config, "--ca"];
     let first = run_as_admin(&closed_port, &[shrink.as_slice(), &[&ca]].concat());
     assert!(first.status.success() && stdout(&first).contains("no nodes removed"), "{}", stderr(&first));
-    // A mistyped directory proves nothing, and neither does a single missing file.
+    // Neither a mistyped directory nor a single missing file counts as a first installation.
     let mistyped = run_as_admin(&closed_port, &[shrink.as_slice(), &[&path("nowhere/ca.pem")]].concat());
     assert!(!mistyped.status.success(), "{}", stdout(&mistyped));
     std::fs::write(&config, "[cluster]\njoin = [\"otp1:7580\"]\n").unwrap();

@@ -1,4 +1,4 @@
-//! Sessions at several clusters, saved CA certificates, and interactive entry of secrets.
+//! Sessions for multiple clusters, saved CA certificates, and interactive entry of secrets.
 
 use std::path::Path;
 use std::process::{Child, Stdio};
@@ -38,7 +38,7 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
     let result = run(&["token", "list"], &home);
     assert_eq!(result.status.code(), Some(2));
     assert!(stderr(&result).contains(&format!("you have sessions at {test}; ")), "{}", stderr(&result));
-    // The only session is ended regardless of TESSERA_URL.
+    // With only one saved session, `logout` ends it regardless of TESSERA_URL.
     let logout = tessera(&["logout"]).env("XDG_STATE_HOME", &home).env("TESSERA_URL", live).output().unwrap();
     assert_eq!(logout.status.code(), Some(0), "{}", stderr(&logout));
     assert_eq!(run(&["token", "list", "--url", test], &home).status.code(), Some(4));
@@ -80,7 +80,7 @@ fn prompts_for_secrets(operator: &Operator<'_>) {
     assert!(output.contains("do not match") && !output.contains(" secret"), "{output}");
     let login = ["token", "list", "--user", "eve", "--password"];
     operator.run_ok(&[&login[..], &["second secret"]].concat());
-    // An existing secret is asked for only once.
+    // Unlike a new secret, an existing one does not have to be typed twice.
     let (code, output) = operator.run_on_terminal(&[&login[..], &["-"]].concat(), "second secret");
     assert_eq!(code, Some(0), "{output}");
     for answers in ["^C", "first secret|^C"] {

@@ -101,7 +101,7 @@ async fn sms_policies_apply_across_nodes() {
         }
     };
     timeout(WAIT_LIMIT, next).await.unwrap();
-    // `oathtool -c 6` with the seed.
+    // The expected OTP was computed with `oathtool -c 6`.
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "555:287922");
     let listing = env.clients[1].call(Method::Get, "/system/getProvider", &[("type", "sms")]).await.unwrap();
     assert_eq!(listing["result"]["value"]["gateway"]["Default"], true);

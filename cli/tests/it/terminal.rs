@@ -1,4 +1,4 @@
-//! Output and prompts on a terminal, and their absence in scripts.
+//! Tests that terminals get prompts and compact output, while scripts do not.
 
 use std::path::Path;
 

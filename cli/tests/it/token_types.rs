@@ -1,5 +1,5 @@
-//! Every token type that computes its OTPs, on a cluster of three real nodes: enrolled on one, used on the
-//! others, rejected, replayed, locked, reset, and used again after the leader was killed.
+//! Tests every OTP-generating token type on a three-node cluster. Each token is enrolled on one node and used on
+//! the others, covering wrong OTPs, replays, lockout, reset and leader failure.
 
 use std::path::Path;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -60,11 +60,11 @@ impl From<&str> for Response {
     }
 }
 
-/// A device with its token.
+/// A simulated OTP device and its server-side token.
 struct Device {
     serial: &'static str,
     init: InitRequest,
-    /// The next value, valid for one login.
+    /// Generates the OTP for the next login.
     next: Box<dyn FnMut() -> Response>,
     wrong: &'static str,
     /// True for password tokens, which have no replay protection.
@@ -211,7 +211,7 @@ impl Device {
     /// Repeats the last accepted login.
     async fn replay(&mut self, client: &Client) -> bool {
         if self.allows_replay {
-            // The password is the same, unless it is a day password and midnight has passed.
+            // Regenerate the password, because a daily password changes at midnight.
             return self.login_next(client).await;
         }
         match self.last_login.as_ref().unwrap() {

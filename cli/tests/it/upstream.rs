@@ -12,7 +12,7 @@ use crate::support::ClosedPort;
 const PIN: &str = "local";
 
 impl Fixture {
-    /// Replaces hans's token with one whose OTPs another server checks.
+    /// Replaces hans's token with one that is validated by an upstream server.
     async fn upstream(&self, token_type: &str, parameters: &[(&str, &str)]) {
         let _ = self.post(0, "/admin/remove", &[("serial", "U1")]).await;
         let own = [("type", token_type), ("serial", "U1"), ("pin", PIN), ("user", "hans")];
@@ -62,7 +62,7 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     assert_eq!(second.fail_count("T1").await, 1, "a wrong PIN must not reach upstream");
     env.check("hans", &with_pin(SECOND_OTPS[1]), true).await;
 
-    // The second cluster checks the PIN as well, which is 1234 there.
+    // The upstream cluster now also checks the PIN. Its PIN is 1234.
     second.reenroll("H1", SECOND_SEED, "hans").await;
     let remote_user = [("remote.user", "hans"), ("remote.realm", "r1"), ("remote.local_checkpin", "0")];
     env.upstream("remote", &[&[("remote.server", url.as_str())][..], &remote_user].concat()).await;

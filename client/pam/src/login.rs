@@ -73,7 +73,7 @@ fn check(
             true => cluster.wait_for_push(&pin, &challenge.transaction_id)?,
             false => challenge.transaction_id,
         };
-        // A push approval also goes through a check, which consumes it so that it authorises only one login.
+        // Submit push approvals too. This consumes the approval, so it authorises only one login.
         verdict = cluster.check(&answer, Some(&transaction))?;
     }
     if verdict.is_accepted() {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::Failure;
 
-/// The default timeout. It exceeds both a leader election and the time a node waits for a quorum.
+/// The default timeout. It is long enough to cover a leader election or a node's wait for a quorum.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const TIMEOUT_SECONDS: RangeInclusive<u8> = 1..=120;
 const OTP_LENGTH: usize = 6;
@@ -87,7 +87,7 @@ impl Options {
     }
 }
 
-/// Strips the endpoint path, which the URLs for LinOTP's modules include.
+/// Strips the endpoint path from a URL. URLs configured for LinOTP's PAM modules include that path.
 fn base_url(url: &str) -> String {
     let url = url.trim_end_matches('/');
     ["/validate/simplecheck", "/validate/check"]

@@ -59,14 +59,14 @@ pub(crate) fn status(status: u16, body: &str) -> MockResponse {
     MockResponse::Reply { status, headers: Vec::new(), body: body.to_owned() }
 }
 
-/// A success envelope around a value.
+/// Returns a successful LinOTP reply that contains `value`.
 pub(crate) fn value(value: &str) -> MockResponse {
     ok(&format!(
         r#"{{"jsonrpc": "2.0802", "result": {{"status": true, "value": {value}}}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1}}"#
     ))
 }
 
-/// An error envelope.
+/// Returns the JSON body of a LinOTP error reply.
 pub(crate) fn error(code: i64, message: &str) -> String {
     format!(
         r#"{{"jsonrpc": "2.0802", "result": {{"status": false, "error": {{"code": {code}, "message": "{message}"}}}}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1}}"#

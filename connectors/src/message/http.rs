@@ -186,7 +186,7 @@ async fn send(client: &Client, request: RequestBuilder, access: HttpAuth) -> Res
     let status = response.status();
     let moved = status.is_redirection().then(|| redirect_target(&response));
     let mut body = Vec::new();
-    // Use a truncated reply as it is: the gateway has already received the message.
+    // A truncated reply is not an error, because the gateway has already received the message.
     while let Ok(Some(chunk)) = response.chunk().await {
         body.extend_from_slice(&chunk);
         if body.len() > REPLY_MAX {
@@ -249,7 +249,7 @@ pub(super) async fn send_form(
     Err(ProviderError::ErrorReply { problem, reply: body })
 }
 
-/// Applies the first configured rule. Without rules, every reply counts as a success.
+/// Checks the reply against the first configured pattern. If none is configured, every reply counts as a success.
 fn is_success(settings: &Settings, body: &str) -> Result<bool, ProviderError> {
     let search = |key: &str| match settings.text(key) {
         Some(expression) => {

@@ -37,7 +37,7 @@ struct Server {
     login: Option<Credentials>,
 }
 
-/// The setting names, which differ between the two kinds of providers.
+/// The names of the SMTP settings, which differ between e-mail providers and SMS-by-e-mail providers.
 struct SettingNames {
     server: &'static str,
     port: &'static str,

@@ -22,7 +22,7 @@ const FILE_MAX: u64 = 1024 * 1024;
 /// A provider's decrypted settings and timeouts.
 pub(super) struct Settings {
     values: Map<String, Value>,
-    /// The fields of the provider's class, for their defaults.
+    /// The field definitions of the provider's class, which supply the default values.
     fields: &'static [Field],
     pub(super) connect_timeout: Duration,
     /// Timeout for the whole delivery.

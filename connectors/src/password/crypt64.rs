@@ -27,7 +27,7 @@ pub(super) fn push_little_endian(text: &mut String, mut value: u64, count: usize
     }
 }
 
-/// Appends the bytes of `digest` in the order of `order`, three bytes to four digits.
+/// Appends the bytes of `digest`, rearranged as `order` specifies. Every three bytes are encoded as four digits.
 ///
 /// Each row names the bytes of one group, most significant first; a shorter row at the end gives two or three
 /// digits.

@@ -7,7 +7,7 @@ use super::{UnusableHash, crypt64};
 const MARKERS: [&str; 2] = ["$P$", "$H$"];
 const SALT_LENGTH: usize = 8;
 const CHECKSUM_LENGTH: usize = 22;
-/// The exponent of the number of rounds; 2^20 is about the limit for the other schemes.
+/// Allowed values for log2 of the round count. The maximum, 2^20 rounds, roughly matches the other schemes' limit.
 const EXPONENTS: std::ops::RangeInclusive<u8> = 7..=20;
 const ORDER: [&[usize]; 6] = [&[2, 1, 0], &[5, 4, 3], &[8, 7, 6], &[11, 10, 9], &[14, 13, 12], &[15]];
 

@@ -65,7 +65,7 @@ pub(super) fn hash_like_512(rest: &str, password: &[u8]) -> Result<String, Unusa
     Ok(render(MARKER_512, rest, &digest, &DIGEST_ORDER_512))
 }
 
-/// Reads rounds and salt. Fewer than 1000 rounds are malformed, as for glibc and passlib.
+/// Parses the round count and salt. Like glibc and passlib, rejects a count below 1000 as malformed.
 fn parse(rest: &str, checksum_length: usize) -> Result<(Params, &str), UnusableHash> {
     let (params, rest) = match rest.strip_prefix(ROUNDS_PREFIX) {
         None => (Params::default(), rest),

@@ -212,7 +212,7 @@ impl LdapResolver {
         let config = self.config();
         let mut user = self.to_user(entry)?;
         for name in &config.policy_attributes {
-            // A partial list could admit a user whom the missing values would exclude.
+            // With a truncated value list, a policy could allow a user that it is meant to deny.
             if entry.is_truncated(name) && !(config.is_active_directory() && config.groups.contains(name)) {
                 return Err(DirectoryError::InvalidResponse("a truncated list of attribute values"));
             }
@@ -307,7 +307,7 @@ impl LdapResolver {
                 "the directory truncated the user list; allow paged searches for the service account"
             );
         }
-        // An entry that the service account may read only in part must not break the list.
+        // Skip entries that the service account cannot fully read, instead of failing the whole listing.
         Ok(found.entries.iter().filter_map(|entry| self.to_user(entry).ok()).map(Arc::new).collect())
     }
 
@@ -348,7 +348,7 @@ fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String
     };
     let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
     let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
-    // Without the flags, disabled accounts could log in.
+    // If the account status flags cannot be read, disabled accounts could log in.
     let named =
         named.chain(config.filters.active_directory.then_some((account_status::FLAGS, "disabled accounts")));
     let is_seen = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());

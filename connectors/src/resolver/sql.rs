@@ -84,7 +84,7 @@ impl SqlResolver {
 
     async fn by_uid(&self, uid: &UserId) -> Result<Option<UserEntry>, DatabaseError> {
         let (table, rows) = self.database.look_up(|table| Some(table.by_id(uid))).await?;
-        // The database's equality is looser than ours, so compare again.
+        // The database may ignore differences such as case, so check that the ID matches exactly.
         Ok(rows.into_iter().filter_map(|row| table.user(row)).find(|user| user.user_id == *uid))
     }
 

@@ -62,7 +62,7 @@ impl Clock {
 }
 
 impl Drop for Clock {
-    /// Once `HANG_GUARD` elapses, all timeouts fire. A test that relied on that must fail.
+    /// Fails the test if `HANG_GUARD` has elapsed, because all timeouts then fire regardless of the test's logic.
     fn drop(&mut self) {
         let was_stopped = self.0.send(()).is_ok();
         assert!(was_stopped || std::thread::panicking(), "the test hung while the clock was stopped");

@@ -101,7 +101,7 @@ async fn unavailable_server_is_skipped() {
     }
 }
 
-/// Any other reply is final, so the next server is not tried.
+/// An invalid reply ends the request without trying the next server.
 #[tokio::test]
 async fn invalid_replies_are_reported_without_the_password() {
     let _clock = Clock::stop();

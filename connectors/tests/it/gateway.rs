@@ -21,7 +21,7 @@ struct Counts {
     generation: AtomicUsize,
     /// The 1-based sequence number of the newest connection.
     newest: AtomicUsize,
-    /// The newest connection that has lost a packet.
+    /// The sequence number of the newest connection on which a packet was dropped.
     lossy: AtomicUsize,
     /// Packets that are being delayed.
     delayed: AtomicUsize,

@@ -49,7 +49,7 @@ async fn fails_over_from_server_that_answers_only_binds() {
     let slapd = Slapd::start(0, 1, false);
     let unresponsive = FaultyProxy::with_faults(slapd.port, ResponseFaults { count: 1, ..NO_FAULTS }).await;
     let both = ldap_resolver(&format!("{},{}", uri(unresponsive.port()), uri(slapd.port)), &[]);
-    // A search waits 1.8 s before it is also made on a new connection.
+    // After 1.8 s without a response, the search is repeated on a new connection.
     let started = Instant::now();
     let is_waiting = || unresponsive.is_stalled() && started.elapsed() < Duration::from_millis(1900);
     for login in ["alice", "bob", "alice"] {

@@ -218,7 +218,7 @@ fn serve(mut stream: TcpStream, saved: &Mutex<Vec<Vec<u8>>>, supports_groups: bo
     }
 }
 
-/// Parameters that only a resolver of [`active_directory`] needs.
+/// Extra resolver parameters for the mock Active Directory server.
 const ACTIVE_DIRECTORY: [(&str, &str); 6] = [
     ("LOGINNAMEATTRIBUTE", "sAMAccountName"),
     ("LDAPFILTER", "(sAMAccountName=%s)"),

@@ -44,7 +44,7 @@ async fn answer(socket: &UdpSocket, code: u8, go: Option<&Notify>, done: &Notify
     done.notify_one();
 }
 
-/// Waits for requests to time out. Detecting an unresponsive server takes 1.2 s of real time; the rest is skipped.
+/// Waits for requests to time out. The first 1.2 s pass in real time; after that the clock is fast-forwarded.
 async fn wait_out<T>(clock: &Clock, requests: impl Future<Output = T>) -> T {
     let mut requests = Box::pin(requests);
     assert!(
@@ -72,7 +72,7 @@ async fn late_accept_overrides_early_reject() {
     assert_eq!(decided, Answer::Remote(RemoteReply::Accepted));
 }
 
-/// Most clients wait three seconds for a node, which is less than a node waits for a server.
+/// Most clients give up after three seconds, before the node's own request to the RADIUS server times out.
 #[tokio::test]
 async fn server_is_marked_down_even_if_clients_disconnect() {
     let (_socket, server) = unresponsive_server().await;

@@ -168,7 +168,7 @@ async fn busy_smsc_is_skipped_but_not_blocked() {
     clock.run(futures::future::join_all(sending)).await;
 }
 
-/// Nothing has been sent at that point, so it is safe to try another provider.
+/// The message has not been sent when the bind fails, so it is safe to try another provider.
 #[tokio::test]
 async fn fails_over_if_connection_breaks_during_bind() {
     let _clock = Clock::stop();

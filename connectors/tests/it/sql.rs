@@ -507,7 +507,7 @@ async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
     assert_eq!(resolver.connectors.status().blocked_servers, 1);
 }
 
-/// Otherwise an attacker could force a plaintext connection by cutting the encrypted one.
+/// A fallback here would let an attacker force plaintext by cutting the encrypted connection.
 #[tokio::test]
 async fn broken_connection_does_not_downgrade_to_plaintext() {
     let _clock = Clock::stop();

@@ -13,7 +13,7 @@ use tessera_test_ports::free_ports;
 
 use super::support::{HANG_GUARD, require};
 
-/// UID of `nobody`. PostgreSQL refuses to run as root, so it runs as this user if the tests do.
+/// UID of `nobody`. PostgreSQL refuses to run as root, so it uses this UID when the tests run as root.
 pub(crate) const NOBODY: u32 = 65534;
 
 /// The resolvers' user name and password. The password has characters that are special in URLs.

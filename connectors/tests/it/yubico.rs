@@ -156,7 +156,7 @@ async fn errors_do_not_contain_the_otp() {
 /// Tells child processes of the tests below where the server is and which problem to expect.
 const CHILD_ENV: [&str; 2] = ["TESSERA_TEST_YUBICO_URL", "TESSERA_TEST_YUBICO_PROBLEM"];
 
-/// A child process also succeeds if it selects no test, so the count is checked.
+/// Checks the child process's count of passed tests, because it would also exit successfully if it ran no test.
 #[track_caller]
 fn check_child(output: &std::process::Output) {
     let printed = String::from_utf8_lossy(&output.stdout);

@@ -149,7 +149,7 @@ mod tests {
     }
 
     proptest! {
-        /// Covers key lengths around both block sizes, and windows that end in every lane.
+        /// Covers key lengths around both block sizes, and windows that end at every position within a batch.
         #[test]
         fn matches_reference_hmac(
             length in prop_oneof![0..140_usize, 63..66_usize, 127..130_usize],

@@ -1,4 +1,4 @@
-//! The password-of-the-day algorithm of DPW ("Tagespasswort") tokens.
+//! The algorithm of daily password (DPW) tokens.
 
 use data_encoding::HEXLOWER;
 use md5::{Digest, Md5};

@@ -24,7 +24,7 @@ pub const ACCESS_CHALLENGE: u8 = 11;
 /// Packet code for health checks (RFC 5997).
 pub const STATUS_SERVER: u8 = 12;
 
-/// The random bytes of a request, to which its password and its reply are bound.
+/// The Request Authenticator: random bytes that are used to encrypt the password and to authenticate the reply.
 pub type Authenticator = [u8; 16];
 
 /// A well-formed packet whose sender has not been authenticated yet.

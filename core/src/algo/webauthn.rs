@@ -233,7 +233,7 @@ struct TrailingData<'a> {
     bytes: &'a [u8],
 }
 
-/// Checks that only extensions remain, and only if the flags announce them.
+/// Checks that no data remains, except for extensions if the extension flag is set.
 fn expect_end(mut reader: Reader<'_>, flags: u8) -> Result<(), WebauthnError> {
     if flags & HAS_EXTENSIONS != 0 {
         let mut extensions = reader;

@@ -38,7 +38,7 @@ reasons! {
     WrongOtp = "wrong_otp", "wrong otp value";
     /// The PIN matches no token, or the answer to a challenge is wrong.
     WrongPin = "wrong_pin", "wrong otp pin -1";
-    /// Either the user's password or the OTP, which is checked first, is wrong.
+    /// The user's password or the OTP is wrong. The OTP is checked first.
     WrongPassword = "wrong_password", "wrong user password -1";
     /// More than one token accepts the OTP.
     SeveralTokensMatch = "several_tokens_match", "Multiple valid tokens found!";

@@ -1,6 +1,6 @@
 //! The authentication context: the entry point, user and caller of a login.
 //!
-//! Every rule that depends on one of these reads it here. The request's path is only a label for the audit log.
+//! Rules that depend on these values read them from this context. The request path is used only for the audit log.
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;

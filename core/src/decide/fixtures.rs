@@ -85,7 +85,7 @@ pub(crate) fn add_challenge(state: &mut TestState, id: &str, serial: &str) {
     state.put(Key::Challenge(TransactionId::from(id)), Record::Challenge(Arc::new(challenge)));
 }
 
-/// Stores the admin realm with the local administrators' resolver, and the administrator `root`, password `toor`.
+/// Creates the admin realm, its local resolver and the administrator `root` with password `toor`.
 pub(crate) fn add_admins(state: &mut TestState) {
     let resolver = ResolverV1 { kind: ResolverKind::Sql, parameters: Default::default(), readonly: true };
     state.put(Key::Resolver(ResolverName::from(LOCAL_ADMIN_RESOLVER)), Record::Resolver(Arc::new(resolver)));
@@ -95,7 +95,7 @@ pub(crate) fn add_admins(state: &mut TestState) {
     state.put(Key::Admin(AdminLogin::from("root")), Record::Admin(Arc::new(AdminV1 { password })));
 }
 
-/// Returns the standard users and the administrator `root`.
+/// Returns a test state with the standard users and the administrator `root`.
 pub(crate) fn with_admins() -> TestState {
     let mut state = TestState::with_users();
     add_admins(&mut state);

@@ -90,7 +90,7 @@ impl<'p> Split<'p> {
         }
     }
 
-    /// The OTP is the last (or first) `digits` characters, or the whole text if it is no longer than that.
+    /// Splits off the last (or first) `digits` characters as the OTP. Shorter input is treated as an OTP with no PIN.
     #[must_use]
     pub fn by_digits(submitted: &'p str, digits: u32, prepend_pin: bool) -> Self {
         Self::by_characters(submitted, digits, prepend_pin, |_| true)
@@ -263,7 +263,7 @@ impl<'a> PinCheck<'a> {
         match self.mode {
             OtpPinMode::TokenPin => Ok(is_token_pin(cx, serial, token, pin)?),
             OtpPinMode::Password => self.verify_password(cx, pin),
-            // Otherwise a PIN-only token would accept any input.
+            // Always check the PIN of a PIN-only token, or it would accept any input.
             OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin
                 if token.token_type.rules().profile().always_checks_pin =>
             {

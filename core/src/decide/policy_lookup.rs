@@ -199,7 +199,7 @@ pub(crate) fn is_on(
     Ok(value(cx, action, target)?.unwrap_or(false))
 }
 
-/// Returns true if a presence-only action is set. Policies that set it to false are skipped.
+/// Returns true if any matching policy lists this flag action, ignoring policies that set it to false.
 pub(crate) fn is_set(
     cx: &mut Context<'_>,
     action: &Action<bool>,

@@ -24,7 +24,7 @@ impl RejectedRequest {
 }
 
 impl Request for RejectedRequest {
-    /// There is never a reply, only the refusal.
+    /// This request always fails.
     type Reply = Infallible;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Infallible, Stop> {

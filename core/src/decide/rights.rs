@@ -79,9 +79,9 @@ pub(crate) fn visible_realms(
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum GrantedRealms {
-    /// Everywhere, including tokens without a realm.
+    /// The permission covers all realms, and tokens without a realm.
     Everywhere,
-    /// In these realms, and with users of their resolvers.
+    /// The permission covers only these realms and the users in their resolvers.
     Within {
         /// The realms listed in the policies, in lower case. They may not all exist.
         realms: BTreeSet<Box<str>>,
@@ -244,7 +244,7 @@ pub(crate) fn require_forward_target(cx: &mut Context<'_>, serial: &Serial) -> R
     Err(denied(&name, &format!("token {serial}")))
 }
 
-/// Requires permission to change a smart card's PINs, which is the permission to enroll its token.
+/// Requires permission to change a smart card's PINs. This is the same permission as for enrolling the token.
 pub(crate) fn require_card_access(
     cx: &mut Context<'_>,
     serial: &Serial,

@@ -11,7 +11,7 @@ const SAMPLE_BYTES: usize = 64 * 1024;
 /// Detects a file's format.
 ///
 /// XML and eToken files contain recognizable markers. For CSV, the parser that finds the most usable tokens wins. The
-/// day password format accepts any two words, so it is the last resort.
+/// daily password format matches any line with two words, so it is tried last.
 #[must_use]
 pub fn detect_format(text: &str) -> Option<Format> {
     let text = text.trim_start_matches('\u{feff}').trim_start();

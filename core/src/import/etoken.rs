@@ -50,7 +50,7 @@ struct Block {
 }
 
 impl Block {
-    /// Adds a line. A blank line ends the token, and so does the next serial.
+    /// Processes one line. A blank line or a new serial ends the current token's block.
     fn add_line(
         &mut self,
         (line_number, line): &(usize, String),

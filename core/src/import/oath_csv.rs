@@ -47,7 +47,7 @@ const DEFAULT_COLUMNS: Columns = Columns {
     count: usize::MAX,
 };
 
-/// Values of the time step column that are ignored for HOTP tokens. Any other value is taken as the counter.
+/// For HOTP tokens, the time step column holds the counter, unless it contains one of these common time steps.
 const TIME_STEPS: [u64; 3] = [0, 30, 60];
 
 impl Columns {
@@ -95,7 +95,7 @@ impl Columns {
         if (columns.serial, columns.key, columns.kind)
             == (DEFAULT_COLUMNS.serial, DEFAULT_COLUMNS.key, DEFAULT_COLUMNS.kind)
         {
-            // If the first columns are in default order, unrecognized headers keep their default meaning.
+            // If the first columns are in default order, columns with unrecognized headers are identified by position.
             let taken =
                 [columns.length, columns.step, columns.hash, columns.counter, columns.owner, columns.pin];
             let free =

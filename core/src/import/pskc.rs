@@ -152,7 +152,7 @@ impl Parser<'_> {
         let format_attribute = |name: &str| {
             format.and_then(|format| format.attribute(name)).unwrap_or_default().trim().to_ascii_lowercase()
         };
-        // Yubikey OTPs consist of letters, which that token type supports.
+        // Yubikeys are exempt from this check, because their OTPs consist of letters.
         if kind != "yubikey"
             && (!matches!(format_attribute("Encoding").as_str(), "" | "decimal")
                 || matches!(format_attribute("CheckDigits").as_str(), "true" | "1"))
@@ -178,7 +178,7 @@ impl Parser<'_> {
         Ok(Some(Row { line_number, token: row, counter, identity: None }))
     }
 
-    /// Returns the decrypted secret, or `None` unless the key has exactly one.
+    /// Returns the key's decrypted secret, or `None` if it has no secret or more than one.
     fn secret(
         &self,
         line_number: usize,

@@ -79,7 +79,7 @@ impl Content {
 pub struct CallText {
     /// The text, with the placeholder `{otp}`, which the provider fills.
     pub message: Box<str>,
-    /// The language; `None` leaves it to the provider.
+    /// The language of the call, or `None` for the provider's default.
     pub language: Option<Box<str>>,
 }
 

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub enum RawValue {
     /// The key appears without a value.
     On,
-    /// `!key`, or the value `false` in any case.
+    /// `!key`, or the value `false` (case-insensitive).
     Off,
     /// Any other value, without the quotes around it.
     Text(Box<str>),

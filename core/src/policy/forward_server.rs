@@ -68,7 +68,7 @@ pub enum Server {
         port: u16,
         /// `None` if the secret is missing or malformed.
         secret: Option<Sealed>,
-        /// Whether even the first reply must have a Message-Authenticator.
+        /// Whether replies always need a Message-Authenticator. If false, it is required once the server has sent one.
         require_message_authenticator: bool,
     },
 }

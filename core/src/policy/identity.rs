@@ -29,7 +29,7 @@ pub struct Identity<'a> {
 #[derive(Clone, Debug)]
 pub(super) struct LiteralName {
     original: Box<str>,
-    /// For case-insensitive resolvers.
+    /// The text in lowercase, for comparison with logins from case-insensitive resolvers.
     lowercase: Box<str>,
 }
 

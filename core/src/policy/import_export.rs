@@ -33,7 +33,7 @@ pub enum ImportError {
     /// A value is enclosed in typographic quotes.
     #[error("line {0}: use straight quotation marks, \" or '")]
     CurlyQuotes(usize),
-    /// A quote that is not closed, or text after a closed one.
+    /// A closing quote is missing or is followed by extra text.
     #[error("line {0}: the quotation marks do not match")]
     Quotes(usize),
     /// A value that looks like a comment.

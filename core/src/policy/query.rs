@@ -85,7 +85,7 @@ pub enum Applicability {
     Overridden(Column),
     /// This column does not match.
     Mismatch(Column),
-    /// The time does not match, and the column has an impossible window that an older version stored unvalidated.
+    /// The time condition does not match and contains an impossible window, which older versions did not reject.
     NeverMatches(String),
     Inactive,
     /// A column cannot be parsed; the request fails.
@@ -101,7 +101,7 @@ pub struct Lookup<'a> {
     pub set_only: bool,
     /// Which of the matching policies are returned.
     pub selection: Precedence,
-    /// Also compares the conditions that the scope ignores.
+    /// If true, also checks the conditions (realm or client) that this scope normally ignores.
     pub all_conditions: bool,
 }
 

@@ -42,7 +42,7 @@ impl PolicyFields {
             if text.is_empty() { fallback.into() } else { text.into() }
         };
         let default_user = if completes { "*" } else { "" };
-        // Tessera checks the client even in scopes where LinOTP ignores it, so existing policies leave it empty there.
+        // LinOTP ignores the client in some scopes, so existing policies leave it empty. Treat that as any client.
         let any_client = Scope::find(scope).is_some_and(|scope| scope != Scope::Notification);
         let active = none_as_empty(&record.active);
         Self {
@@ -65,7 +65,7 @@ pub(super) fn none_as_empty(text: &str) -> &str {
     }
 }
 
-/// Why a stored policy cannot be applied. Every lookup that reaches the column fails.
+/// A parse error in one column of a stored policy. Any lookup that evaluates this column fails.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ColumnError {
     #[error("action: {0}")]

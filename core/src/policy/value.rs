@@ -171,7 +171,7 @@ impl ActionValue for LockDuration {
     }
 }
 
-/// The value of `auth_cache`: `10s/2`, or `8h` for any number of repeats.
+/// The value of `auth_cache`: a lifetime with an optional reuse limit, such as `10s/2` or `8h` (unlimited reuse).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AuthCache {
     /// Lifetime measured from the login. 0 disables the cache.

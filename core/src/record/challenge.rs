@@ -39,7 +39,7 @@ impl ChallengeV1 {
 /// A session token that was revoked by a logout before it expired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevocationV1 {
-    /// When the session token expires; afterwards it is refused anyway.
+    /// When the session token expires. After that, the revocation record is no longer needed.
     pub expires_at: UnixMillis,
 }
 

@@ -10,7 +10,7 @@ use crate::user::{ProviderName, Serial, TransactionId};
 pub struct ProviderV1 {
     /// The LinOTP class name, as entered.
     pub class: Box<str>,
-    /// One timeout, or connect and read timeouts, in seconds and as entered.
+    /// The timeout setting as entered, in seconds: either one value, or separate connect and read timeouts.
     pub timeout: Box<str>,
     /// The settings as a JSON object, encrypted because they include passwords.
     pub config: Sealed,

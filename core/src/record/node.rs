@@ -16,9 +16,9 @@ pub struct NodesV1 {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NodeEntry {
-    /// An initial node, listed in the bootstrap node's configuration. It may register once, without a token.
+    /// An initial node, listed in the bootstrap node's configuration. It may register once, without a join token.
     Expected,
-    /// A node that may register once, with a token.
+    /// An invited node, which may register once by presenting its join token.
     Invited(InvitationV1),
     /// A registered node, tied to one data directory.
     Member(NodeMemberV1),

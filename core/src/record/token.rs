@@ -20,7 +20,7 @@ pub enum TokenType {
     Spass,
     /// Mobile-OTP: time-based, with a PIN typed into the device.
     Motp,
-    /// A password of the day.
+    /// A password that changes daily.
     Dpw,
     Yubikey,
     /// Challenge-response, RFC 6287.
@@ -106,7 +106,7 @@ pub const CREDENTIAL_ID: &str = "credential_id";
 pub const PAIRING: &str = "state";
 
 impl TokenV1 {
-    /// Returns true if the token takes part in logins: it is enabled, or its phone has yet to complete pairing.
+    /// Returns true if logins consider this token, either because it is enabled or because it is still being paired.
     #[must_use]
     pub fn is_usable(&self) -> bool {
         let has_phone = matches!(self.token_type, TokenType::Qr | TokenType::Push);

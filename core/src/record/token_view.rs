@@ -62,7 +62,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for RawStr<'a> {
 /// The leading fields of an encoded [`super::Record::Token`]. Other record types cannot be decoded this way.
 #[derive(Debug, Deserialize)]
 pub enum TokenRecord<'a> {
-    /// The fields up to the last one that lists need.
+    /// The leading fields of the token. Decoding stops after the last field that token lists need.
     #[serde(borrow)]
     Token(TokenHead<'a>),
 }
@@ -112,7 +112,7 @@ pub struct OwnerHead<'a> {
     pub user_id: RawStr<'a>,
 }
 
-/// Borrowed names. Avoids allocating in the common case of at most one realm.
+/// A list of borrowed realm names. Avoids allocating in the common case of at most one realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NameList<'a> {
     One(RawStr<'a>),

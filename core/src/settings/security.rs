@@ -5,7 +5,7 @@
 
 use super::Settings;
 
-/// `/userservice` needs a fresh second factor for changes, as the portal does.
+/// If enabled, changes through `/userservice` require a recently verified second factor, as in the portal.
 pub const USERSERVICE_FACTOR: &str = "security.userservice_factor";
 
 /// Passkeys are accepted only from the web origins that the operator lists.

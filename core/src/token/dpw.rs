@@ -38,7 +38,7 @@ impl TokenRules for Dpw {
         Ok(())
     }
 
-    /// Today's password is valid all day, however often it is sent. The day begins at midnight UTC on every node.
+    /// Accepts today's password any number of times. The password changes at midnight UTC on every node.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let today = code(&seed, DateTime::of(attempt.now), attempt.token.digits).ok_or(INVALID_DIGITS)?;

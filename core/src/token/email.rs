@@ -1,6 +1,6 @@
 //! `email`: an event-based OTP that the server sends by e-mail.
 //!
-//! Each OTP answers only the challenge it was sent for.
+//! Each OTP is valid only for the challenge that triggered it.
 
 use serde_json::Value;
 

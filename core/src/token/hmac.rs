@@ -101,7 +101,7 @@ impl TokenRules for Hmac {
     }
 }
 
-/// Handles an OTP beyond the window. The first is remembered, and its successor is accepted if it arrives in time.
+/// Handles an OTP beyond the look-ahead window. Remembers it, and accepts the next OTP if that arrives in time.
 fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
     let now = attempt.now.seconds();
     match attempt.usage.auto_resync {
@@ -185,7 +185,7 @@ pub(super) fn set_oath_params(request: &Init, draft: &mut TokenDraft, settings: 
     draft.token.info.insert("hashlib".into(), InfoValue::Text(name.into()));
 }
 
-/// Apps support only 6 and 8 digits; a token they cannot represent is not enrolled.
+/// Rejects OTP lengths other than 6 and 8, which are the only ones that authenticator apps support.
 pub(super) fn check_uri_digits(token: &TokenV1) -> Result<(), Refusal> {
     if matches!(token.digits, 6 | 8) {
         return Ok(());

@@ -108,7 +108,7 @@ pub struct OcraParams {
     pub shared_secret: bool,
     /// `activationcode`, which starts the second phase of a rollout.
     pub activation_code: Option<SecretText>,
-    /// `message`: the text that the second phase's challenge signs.
+    /// `message`: the text to be signed in the second phase of a rollout.
     pub message: Option<String>,
     /// `callback.id` and related parameters: where the app sends its response.
     pub callback: CallbackParams,

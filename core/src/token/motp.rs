@@ -36,7 +36,7 @@ impl TokenRules for Motp {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        // As for `totp`, a request to generate a seed takes precedence over a given one.
+        // As with `totp`, generating a seed takes precedence over a seed supplied in the request.
         let seed = match &request.seed.provided {
             _ if request.seed.generate => {
                 let key = Zeroizing::new(cx.random.bytes::<SEED_BYTES>());

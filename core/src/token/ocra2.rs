@@ -34,7 +34,7 @@ use crate::user::Serial;
 
 pub(super) struct Ocra2;
 
-/// LinOTP's key for the suite.
+/// LinOTP's token info key for the OCRA suite.
 const SUITE: &str = "ocrasuite";
 const SEED_BYTES: usize = 20;
 /// The number of digits in an untruncated response.
@@ -107,7 +107,7 @@ impl TokenRules for Ocra2 {
         wrong_answers <= settings.number("Ocra2MaxChallengeRequests", 3)
     }
 
-    /// Allowed only if the suite includes a counter or time, which prevents replays.
+    /// Accepts a client-chosen challenge only if the suite includes a counter or time, which prevents replays.
     fn client_challenge(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
         let suite = stored_suite(token).ok()?;
         if !suite.counter && suite.step_seconds.is_none() {
@@ -362,7 +362,7 @@ impl Device {
         }
     }
 
-    /// Returns the device's estimated current second, for suites with both counter and time.
+    /// Returns the estimated device time as a one-second range, for suites that use both a counter and time.
     fn now(&self, attempt: &Attempt<'_>) -> std::ops::Range<u64> {
         let now = attempt.now.seconds().saturating_add_signed(attempt.usage.time_shift);
         now..now.saturating_add(1)

@@ -39,7 +39,7 @@ pub(super) fn phone_refusal(problem: PhoneError) -> Stop {
     Refusal::Other(problem.to_string()).into()
 }
 
-/// Returns the token disabled and ready to pair again. If it counted as the owner's second factor, it still does.
+/// Returns a disabled copy of the token, ready to pair again. A token that counted as a second factor still counts.
 pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
     let mut unpaired = TokenV1 { active: false, ..token.clone() };
     if token.token_type.rules().pending_state(&token.info).is_none() {

@@ -16,7 +16,7 @@ pub struct Profile {
     /// Whether whitespace in an OTP is ignored, since apps display digits in groups. False for user-chosen values and
     /// values that a remote server checks.
     pub ignores_whitespace: bool,
-    /// Whether the token's PIN is checked even if the policy allows anything before the OTP.
+    /// Whether the token's PIN is checked even if the policy says to ignore the PIN.
     pub always_checks_pin: bool,
     /// Whether the type has a device PIN, which `admin/setPin` changes.
     pub has_device_pin: bool,

@@ -48,7 +48,7 @@ const DIGITS_DEFAULT: u32 = 6;
 pub(super) trait Upstream: Sync {
     /// The name of the type, and the prefix of its serials.
     const NAMES: (&'static str, &'static str);
-    /// LinOTP's key for whether the PIN is checked locally, and the default.
+    /// LinOTP's token info key for the "check the PIN locally" flag, and the flag's default value.
     const LOCAL_PIN: (&'static str, bool);
 
     const PROFILE: Profile = Profile {
@@ -139,7 +139,7 @@ impl Upstream for Remote {
             let problem = "the URL contains a masked password; enter the real password again";
             return Err(Refusal::invalid(SERVER, problem));
         }
-        // The password of an earlier enrollment must not survive a change of the server.
+        // Discard the previous enrollment's password, so that it is never used with a different server.
         draft.token.seed = None;
         let masked = mask_all(server).filter(|_| seals_urls(cx));
         if masked.is_some() {

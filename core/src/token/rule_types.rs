@@ -97,7 +97,7 @@ pub struct NewChallenge {
 /// How a token type recognizes a response to a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResponseMode {
-    /// The request names the transaction; the whole submission is the OTP.
+    /// The request includes the transaction ID, and the entire input is treated as the OTP.
     ByTransaction,
     /// While a challenge is open, any input other than the bare PIN is a response, including PIN plus OTP.
     WhileOpen,
@@ -180,7 +180,7 @@ pub enum Verification {
     Declined {
         reason: DeclineReason,
     },
-    /// Verification failed for a reason that belongs in the audit row.
+    /// Verification failed for a specific reason that should be recorded in the audit log.
     Rejected {
         reason: String,
         /// Set if the device was provably cloned, which disables the token.
@@ -188,7 +188,7 @@ pub enum Verification {
     },
 }
 
-/// Why a token cannot be used at all. Concerns only this token; a login continues with the others.
+/// An error that makes one token unusable. The login continues with the user's other tokens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
     /// The seed failed to decrypt.
@@ -237,7 +237,7 @@ impl TokenDraft {
     }
 }
 
-/// The names in an `otpauth` URI.
+/// The issuer and account labels in an `otpauth` URI.
 #[derive(Clone, Copy, Debug)]
 pub struct UriNames<'a> {
     pub issuer: &'a str,

@@ -31,7 +31,7 @@ pub(super) struct Sms;
 pub(super) const PHONE: &str = "phone";
 /// Usage info key for the OTP's expiry in Unix seconds.
 const EXPIRY_KEY: &str = "until";
-/// The hash for sent OTPs. LinOTP verifies them with the token's own hash, so any other hash never matches there.
+/// The hash algorithm for SMS OTPs. In LinOTP, tokens configured with any other algorithm fail to verify.
 pub(super) const HASH: &str = "sha1";
 const SEED_BYTES: usize = 20;
 

@@ -12,7 +12,7 @@ use crate::token::init::Init;
 
 pub(super) struct Spass;
 
-/// A seed is generated and shown as for other types, because clients expect one; nothing uses it.
+/// The seed length. The seed is never used, but clients expect one in the enrollment reply.
 const SEED_BYTES: usize = 20;
 
 impl TokenRules for Spass {

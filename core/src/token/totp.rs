@@ -42,7 +42,7 @@ impl TokenRules for Totp {
         let settings = &configuration.settings;
         let fallback = settings.totp_hash();
         let hash_name = request.hashlib.as_deref().unwrap_or(fallback);
-        // Unlike for `hmac`, a request to generate a seed takes precedence over a given one.
+        // Unlike with `hmac`, generating a seed takes precedence over a seed supplied in the request.
         let seed = match &request.seed.provided {
             _ if request.seed.generate => seed::generate(&mut cx.random, generated_seed_len(hash_name)?),
             Some(input) => parse_seed(input)?,
@@ -162,7 +162,7 @@ impl TokenRules for Totp {
 
 /// The time from the token's point of view.
 struct Clock {
-    /// Cluster time in seconds, unshifted.
+    /// Cluster time in seconds, not adjusted for the device's clock drift.
     now: u64,
     /// Length of a step in seconds, at least 1.
     step: u64,
@@ -196,8 +196,8 @@ impl Clock {
     }
 }
 
-/// Handles an OTP outside the window. It is accepted if its step closely follows the remembered one, regardless of when
-/// that was submitted.
+/// Handles an OTP outside the window. Accepts it if its time step closely follows that of the previous out-of-window
+/// OTP, no matter how long ago that OTP was submitted.
 fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verification {
     // The search is centred on the end of the window already searched.
     let centre = clock.current.saturating_add(attempt.token.count_window.into());

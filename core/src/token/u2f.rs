@@ -120,7 +120,7 @@ impl TokenRules for U2f {
         }
     }
 
-    /// Challenges are random and not part of a backup, so none can be answered again.
+    /// Nothing needs to be invalidated: challenges are random and not backed up, so responses cannot be replayed.
     fn invalidate_after_restore(
         &self,
         _: &TokenV1,

@@ -112,7 +112,7 @@ fn wrong_password_triggers_nothing() {
     assert_eq!(state.usage("A").fail_count, 3);
 }
 
-/// The root is three characters shorter than a full id, which leaves room for `.01`.
+/// The root transaction ID is three characters shorter than a full ID, to leave room for a suffix such as `.01`.
 #[test]
 fn several_tokens_share_a_root_transaction() {
     let mut state = state(true);
@@ -161,8 +161,8 @@ fn type_filter_excludes_other_challenges() {
     assert_eq!(summary(&state.run(&matching).unwrap()), Some((true, "A", 0)));
 }
 
-/// In a one-step login, a transaction that did not challenge the token is ignored. One that did must be answered with
-/// the bare OTP.
+/// A one-step login ignores a transaction ID that has no challenge for the token. If the transaction does have one, the
+/// OTP must be sent without the PIN.
 #[test]
 fn unrelated_transaction_id_is_ignored() {
     let mut state = state(false);

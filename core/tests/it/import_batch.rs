@@ -151,7 +151,7 @@ fn email_domains_are_stripped_only_on_request() {
     assert!(state.token("B0").owner.is_none() && state.questions.is_empty());
 }
 
-/// The user may exist, so reimporting the file later assigns the token.
+/// The rows fail because the user might exist. Reimporting the file after the outage then assigns the token.
 #[test]
 fn unavailable_resolver_fails_rows_with_a_user() {
     let mut state = TestState::with_users();
@@ -213,7 +213,7 @@ fn sequential_yubikeys_get_distinct_serials() {
     );
 }
 
-/// Any key may already have the short serial, not just the first, because files are imported in parts and reimported.
+/// Files can be imported in parts and reimported, so the short serial may belong to any Yubikey, not just the first.
 #[test]
 fn reimported_yubikey_keeps_its_serial() {
     for description in ["ecebeeejcccf", "key of alice"] {
@@ -264,7 +264,7 @@ fn random_pin_policy_applies_to_imports() {
         let pin = state.keyring.open(Purpose::UserPin, serial, &sealed).unwrap();
         assert!(pin.len() == 6 && pin.iter().all(u8::is_ascii_digit));
     }
-    // A new seed for a user's device keeps their PIN.
+    // Importing a new seed for an assigned token does not change its PIN.
     let owner = Owner { resolver: TestState::spec("staff"), user_id: "u1".into() };
     state.change_token("A3", |token| (token.owner, token.pin, token.seed) = (Some(owner), Pin::Unset, None));
     assert_eq!(import(&mut state, "A3", Some("corp")), Pin::Unset);

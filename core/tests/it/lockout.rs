@@ -179,7 +179,7 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
         }
     }
     assert_eq!((locked_for(&mut state, "A"), locked_for(&mut state, "N")), (Some(HOUR), Some(2 * HOUR)));
-    // While the resolver is down, the owner's locks might be meant to be permanent.
+    // While the resolver is down, the owner's policy is unknown and might require a permanent lock.
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
     state.unavailable.insert(TestState::spec("staff"));
     for _ in 0..10 {
@@ -191,7 +191,7 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
     assert_eq!(locked_for(&mut state, "A"), Some(HOUR), "the next attempt repeats the lookup");
 }
 
-/// If the request that locks the token failed, the tenth guess could be repeated forever.
+/// An invalid policy must not abort the request that locks the token, or the tenth guess could be repeated forever.
 #[test]
 fn invalid_policy_does_not_allow_unlimited_guesses() {
     let mut state = state();

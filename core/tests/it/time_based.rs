@@ -135,7 +135,7 @@ fn time_step_accepts_any_numeric_representation() {
     }
 }
 
-/// Neither shift nor counter is stored before the password is known to be right.
+/// The clock drift and counter are stored only after the password has been verified.
 #[test]
 fn valid_otp_with_a_wrong_password_changes_nothing() {
     let mut state = state();

@@ -52,7 +52,7 @@ fn spaces_in_a_pin_are_significant() {
     assert!(check(&mut state, "alice", "my pin 870 581"));
 }
 
-/// A directory may lock an account after several wrong passwords, and only it knows whether a space is significant.
+/// Only the directory knows whether spaces in a password matter, and trying several variants could lock the account.
 #[test]
 fn passwords_are_checked_verbatim() {
     let mut state = with_token(&init("A", SEED, "", "alice"));

@@ -19,11 +19,11 @@ use tokio::time::Instant;
 use crate::node::Node;
 use crate::run::RunError;
 
-/// How often the head is checked.
+/// How often the leader checks for unsigned rows.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum time that new rows stay unsigned.
 const SEAL_AFTER: Duration = Duration::from_secs(60);
-/// Unsigned rows that trigger a signature. Verifying a row requires following the chain to the next signature.
+/// The leader signs after this many new rows, because verifying a row means scanning forward to the next signature.
 const SEAL_ROWS: u64 = 1000;
 /// DER prefix of a 32-byte Ed25519 public key (RFC 8410, section 4).
 const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];

@@ -49,7 +49,7 @@ impl ExportVerifier {
         }
         if let HistoryRow::Seal(seal) = row {
             let hash_matches = self.recent.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
-            // A signature for rows before the export proves nothing about those in it.
+            // A signature that covers only rows older than the export says nothing about the exported rows.
             let is_in_export = self.recent.contains_key(&seal.number);
             if !hash_matches || !self.key.verifies(seal) {
                 return Err(ExportVerifyError::Seal(number));

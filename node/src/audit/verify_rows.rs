@@ -10,8 +10,8 @@ use crate::node::Node;
 
 /// Rows read at a time.
 const READ_ROWS: usize = 256;
-/// Limit on the rows scanned for the next signature, which is normally much closer. Without one, only the hash links
-/// are checked.
+/// Maximum number of rows to scan for the next signature, which is normally found much sooner. If none is found, only
+/// the hash chain is checked.
 const SEGMENT_ROWS_MAX: usize = 20_000;
 
 /// Reads and verifies rows. Request them in ascending order, because rows up to the next signature are cached.
@@ -88,7 +88,7 @@ impl<'a> RowVerifier<'a> {
         Ok(rows)
     }
 
-    /// Returns whether a signature is valid and matches the row with its number.
+    /// Returns true if the signature is valid and matches the row that it refers to.
     fn is_genuine(&self, seal: &SealV1, rows: &[(ChainedRow, bool)]) -> bool {
         let stored = rows.iter().rev().find(|(row, _)| row.number == seal.number);
         stored.is_some_and(|(row, _)| row.hash == seal.hash) && self.key.is_some_and(|key| key.verifies(seal))
@@ -107,7 +107,7 @@ pub enum AuditSignatureError {
 }
 
 impl AuditSignatureError {
-    /// Returns the row of the signature.
+    /// Returns the row number of the invalid signature.
     #[must_use]
     pub const fn row(self) -> u64 {
         match self {

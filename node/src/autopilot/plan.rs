@@ -10,7 +10,7 @@ use tessera_core::decide::cluster::node_registry::format_id_list;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{Member, PROMOTION_LAG};
 
-/// How long a voter in the preferred zone must be healthy to become leader. Keeps leadership off a flapping site.
+/// How long a voter in the preferred zone must be healthy before it is made leader, to avoid unstable sites.
 const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
 
 /// A member's health as seen by the leader.

@@ -99,7 +99,7 @@ pub enum ContainerError {
     /// The last chunk is missing.
     #[error("the file is truncated")]
     Truncated,
-    /// The last chunk does not verify, whatever the reason.
+    /// The last chunk failed authentication. It may have been truncated or modified.
     #[error("the end of the file is corrupt or truncated")]
     CorruptEnd,
     /// A chunk was modified or reordered.

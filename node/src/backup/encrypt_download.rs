@@ -36,7 +36,7 @@ impl<W: Write> Read for EncryptingTee<W> {
 /// partial file cannot be mistaken for a backup.
 pub fn seal(stream: BackupStream, secret: &BackupSecret, out: impl Write) -> io::Result<()> {
     let mut sealer = Sealer::begin(out, secret)?;
-    // The length of the cluster key file, which is not included.
+    // Write 0 as the length of the cluster key file, because this backup does not include one.
     sealer.write_all(&0_u32.to_le_bytes())?;
     let mut tee = EncryptingTee { stream, chunk: Vec::new(), offset: 0, sealer };
     let mut archive = ArchiveReader::open(&mut tee).map_err(io::Error::other)?;

@@ -24,7 +24,7 @@ use crate::keys::{ClusterKeys, hex, is_missing};
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
     pub now: UnixMillis,
-    /// How many OTPs of each token to skip, besides all time steps up to now; `None` leaves all counters alone.
+    /// Number of OTPs to skip per token; time-based tokens skip to the present. `None` leaves all counters unchanged.
     pub advance: Option<u64>,
 }
 

@@ -22,7 +22,7 @@ const BUFFERED_CHUNKS: usize = 4;
 /// A receiver that stalls for this long is dropped, to release the pinned state.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The chunks of an archive. The archive reader detects a stream that ends with an error or without a trailer.
+/// A stream of archive chunks. The archive reader detects if it ends early, with an error or without a trailer.
 pub type BackupStream = mpsc::Receiver<io::Result<Vec<u8>>>;
 
 #[derive(Debug, thiserror::Error)]
@@ -59,7 +59,7 @@ impl Node {
     }
 }
 
-/// Lists the keys that a state needs, with check values for those that this node has.
+/// Lists the cluster keys needed to decrypt `state`, including a check value for each key that this node has.
 fn required_keys(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
     let found = ClusterKeyUsage::of(state);
     let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pins.keys()).copied().collect();

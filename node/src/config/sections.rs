@@ -56,7 +56,7 @@ pub struct ClusterSection {
     pub checkpoint_interval: Duration,
 }
 
-/// A token for joining the cluster, needed once.
+/// A join token, which is only needed the first time the node joins the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JoinToken {
     Text(SecretText),
@@ -91,7 +91,7 @@ pub struct HttpSection {
     pub listen: SocketAddr,
     /// The URL at which clients reach this node.
     pub url: String,
-    /// Certificate chain and private key for HTTPS; plain HTTP without them.
+    /// Certificate chain and private key for HTTPS. If `None`, the node serves plain HTTP.
     pub tls: Option<HttpTls>,
     /// Proxies whose `X-Forwarded-For` is trusted: addresses and networks.
     pub trusted_proxies: Vec<String>,
@@ -101,7 +101,7 @@ pub struct HttpSection {
     pub threads: usize,
     /// How long the node drains after SIGTERM before it stops accepting connections.
     pub drain: Duration,
-    /// Parts of the web interface that are not served, by the first segment of their paths.
+    /// Disabled parts of the web interface, identified by their first URL path segment.
     pub disabled_controllers: Vec<String>,
     /// Compatibility endpoints for clients written for other servers: `getsession`, `privacyidea`.
     pub compatibility: Vec<String>,
@@ -141,7 +141,7 @@ pub struct SessionSection {
     pub lifetime_seconds: u64,
     /// How long after the sign-in a session ends, however often it is renewed.
     pub max_lifetime_seconds: u64,
-    /// A token is refreshed when it has less than this left; 0 means never (`JWT_ACCESS_TOKEN_REFRESH`).
+    /// Tokens with less than this many seconds left are refreshed; 0 disables refresh (`JWT_ACCESS_TOKEN_REFRESH`).
     pub refresh_seconds: u64,
     /// Whether cookies have the `Secure` attribute (`SESSION_COOKIE_SECURE`).
     pub cookie_secure: bool,
@@ -179,7 +179,7 @@ impl Default for LimitsSection {
 /// `[admin]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AdminSection {
-    /// Login and password.
+    /// The login name and password of the initial administrator.
     pub first: Option<(String, SecretText)>,
 }
 

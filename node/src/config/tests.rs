@@ -62,7 +62,7 @@ fn defaults_complete_a_minimal_file() {
     assert_eq!(config.members, [single_node]);
 }
 
-/// With IPv6, both families are served; an address in the configuration is never changed.
+/// The default address is dual-stack if IPv6 is available. An explicitly configured address is used as is.
 #[test]
 fn listens_on_ipv4_and_ipv6_by_default() {
     let config = parse(MINIMAL, &[]).unwrap();
@@ -300,7 +300,7 @@ fn example_config_is_valid() {
 
 #[test]
 fn every_key_is_read() {
-    // A listed key that nothing reads would end up as unknown.
+    // A key that is listed in `KEYS` but never read by the parser would be reported as unknown.
     for (key, _) in KEYS {
         let problems = parse(MINIMAL, &[(&environment_name(key), "?")]).err().unwrap_or_default();
         assert!(!problems.iter().any(|problem| problem.contains("unknown key")), "{key}: {problems:?}");

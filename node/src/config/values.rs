@@ -76,7 +76,7 @@ pub(super) struct LocatedValue {
     pub(super) origin: Origin,
 }
 
-/// A type a configuration value can have.
+/// Conversion from a raw configuration value.
 pub(super) trait FromValue: Sized {
     /// Describes the expected value in error messages.
     const EXPECTED: &'static str;

@@ -1,7 +1,7 @@
 //! A type-erased request.
 //!
 //! There are over a hundred request types. Monomorphizing the loop for each would add megabytes of code and minutes of
-//! compile time, and every caller's future would embed the loop's.
+//! compile time, and the loop's large future would be embedded in the future of every caller.
 
 use tessera_core::context::Request;
 use tessera_core::decide::{RequestHandler, RequestMeta};

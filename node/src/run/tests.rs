@@ -218,7 +218,7 @@ async fn duplicate_commit_returns_original_outcome() {
 
 #[tokio::test(start_paused = true)]
 async fn store_errors_are_propagated() {
-    // Released CLIs compare these messages.
+    // Released versions of the CLI match on these messages, so they must not change.
     for (expected, message) in [
         (RunError::Unavailable, "the cluster is not available"),
         (RunError::OutcomeUnknown, "the outcome of the request is not known"),
@@ -252,7 +252,7 @@ impl Request for Search {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, _: &mut Context<'_>) -> Result<(), Stop> {
-        // The first poll moves the paused clock.
+        // Polling `advance` once is enough to advance the paused clock.
         let _ = tokio::time::advance(self.0).now_or_never();
         Ok(())
     }
@@ -278,7 +278,7 @@ async fn read_only_reply_needs_no_quorum() {
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 0);
 }
 
-/// The reason must reach the audit log even if the request's deadline cuts the question short.
+/// The audit log must record the failure reason even if the request times out while waiting for the resolver.
 #[tokio::test(start_paused = true)]
 async fn resolver_timeout_is_audited_as_unavailable() {
     let (short, long) = (Duration::from_millis(30), Duration::from_secs(4));
@@ -378,7 +378,7 @@ async fn the_configuration_is_compiled_once_per_revision() {
     assert!(Arc::ptr_eq(&newer, &runner.configuration_of(&OneRecord(5))));
 }
 
-/// Looks up 50 users like a batch of an import, and replies with the number of times that it was decided.
+/// Looks up 50 users, as an import batch does, and replies with the number of calls to `decide`.
 #[derive(Default)]
 struct BulkLookup(AtomicUsize);
 

@@ -21,8 +21,8 @@ use crate::start::start_ready;
 
 /// A backup written by the version that introduced its format level. Never regenerate these files.
 ///
-/// Each has an HOTP token (seed of RFC 4226, PIN 1234, the OTP at counter 0 used) and a TOTP token with the same seed;
-/// the cluster key is inside.
+/// Each contains the cluster key, an HOTP token (RFC 4226 seed, PIN 1234, first OTP already used) and a TOTP token with
+/// the same seed.
 struct GoldenBackup {
     level: u32,
     revision: u64,
@@ -33,7 +33,7 @@ struct GoldenBackup {
     counts: &'static [(&'static str, u64)],
 }
 
-/// A cluster of three nodes, with a resolver, a realm and a sealed setting.
+/// Backup of a three-node cluster with a resolver, a realm and an encrypted setting.
 const LEVEL_1: GoldenBackup = GoldenBackup {
     level: 1,
     revision: 8,
@@ -52,7 +52,7 @@ const LEVEL_1: GoldenBackup = GoldenBackup {
     ],
 };
 
-/// One node, with the policy `challenge_response=hmac`.
+/// Backup of a single node with the policy `challenge_response=hmac`.
 const LEVEL_3: GoldenBackup = GoldenBackup {
     level: 3,
     revision: 6,
@@ -75,7 +75,7 @@ const LEVEL_3: GoldenBackup = GoldenBackup {
     ],
 };
 
-/// One node, with a RADIUS client.
+/// Backup of a single node with a RADIUS client.
 const LEVEL_4: GoldenBackup = GoldenBackup {
     level: 4,
     revision: 6,
@@ -184,7 +184,7 @@ fn nothing_is_written_if_keys_do_not_match() {
         "{error}"
     );
     assert!(!config.node.data_dir.exists());
-    // A key file with only a later key.
+    // Create a key file that has a newer key but not the one the backup needs.
     let mut keys = ClusterKeys::load(&config.cluster.key_file).unwrap();
     keys.add().unwrap();
     keys.remove(KeyId(1)).unwrap();

@@ -1,4 +1,4 @@
-//! Starting, stopping and refusing to start.
+//! Tests for node startup, shutdown and startup errors.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use tessera_node::keys::ClusterKeys;
 use tessera_node::testing::{ADMIN, PASSWORD, configuration, single};
 use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};
 
-/// The deadline of every wait and every request. It only guards against hanging.
+/// A generous timeout for all waits and requests, so that a broken test fails instead of hanging.
 pub(crate) const HANG_GUARD: Duration = Duration::from_secs(60);
 
 /// Starts a node whose requests do not time out on a busy machine.
@@ -71,7 +71,7 @@ async fn node_with_wrong_keys_does_not_serve() {
     match start(configuration(dir.path()).unwrap()).await {
         Err(StartError::WrongKeys(fatal)) => assert_eq!(fatal, Fatal::WrongKeys),
         Err(error) => panic!("{error}"),
-        // If the state must be rebuilt from the log first, the node stops as soon as it sees the key check.
+        // If the node must replay the log first, it starts, but stops once it applies the key check value.
         Ok(node) => {
             let fatal = tokio::time::timeout(HANG_GUARD, node.failure()).await.unwrap();
             assert_eq!(fatal, Fatal::WrongKeys);

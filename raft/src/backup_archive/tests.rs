@@ -27,7 +27,7 @@ fn sample_state() -> State {
     let mut random = Sha256::digest(b"filler");
     for number in 0..3000_u32 {
         random = Sha256::digest(random);
-        // Long enough that there are several blocks.
+        // Use long values, so that the archive spans several blocks.
         let jti: String = random.iter().cycle().take(200).map(|byte| char::from(b'0' + byte % 64)).collect();
         let record = Record::Revocation(tessera_core::record::RevocationV1 { expires_at: UnixMillis(1) });
         let key = Key::Revocation(format!("{jti}{number}").into());

@@ -1,4 +1,4 @@
-//! Bulk loading: builds a map from sorted entries without a search and a page copy for each.
+//! Bulk loading: builds a map from sorted entries, avoiding a tree search and a page copy per entry.
 
 use super::page::{Entries, PAGE_BYTES, Separator, entry_length, write_entry};
 use super::{CHILDREN_MAX, Node, PagedMap};

@@ -13,7 +13,7 @@ const LONG_LENGTH_MARKER: u8 = u8::MAX;
 /// Key and value.
 pub(crate) type Entry<'a> = (&'a [u8], &'a [u8]);
 
-/// Shared between the versions of a map until one of them changes it.
+/// A leaf page. Clones of a map share it until one of them modifies it.
 pub(super) type Page = Arc<[u8]>;
 
 /// A key that is greater than all keys to its left, and less than or equal to all keys to its right.

@@ -30,7 +30,7 @@ pub enum JoinResponse {
     Refused(String),
     /// The remote node does not belong to a cluster.
     NoCluster,
-    /// The remote cluster is temporarily unable to decide.
+    /// The remote cluster cannot process the join request right now.
     TryAgain,
     /// The request failed for the given reason.
     Unreachable(String),

@@ -23,7 +23,7 @@ use crate::{divergence_check, fault_injection, history_repair};
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 /// Shorter interval used until the cluster time is known, because requests are blocked until then.
 const INITIAL_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
-/// The state's time may be this far ahead without being rewound, because the cluster time soon catches up.
+/// How far the replicated time may be ahead of the cluster time before it is rewound. A smaller gap soon closes.
 const MAX_AHEAD_MS: u64 = 2000;
 const MEMBERSHIP_RETRY_DELAY: Duration = Duration::from_secs(1);
 const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_secs(1);

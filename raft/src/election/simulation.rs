@@ -43,7 +43,7 @@ enum Step {
     Isolate(Target),
     Heal,
     Write,
-    /// Makes these nodes and the leader the voters.
+    /// Changes the voter set to these nodes plus the leader.
     ChangeVoters(Vec<NodeId>),
 }
 

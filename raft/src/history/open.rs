@@ -17,7 +17,7 @@ use crate::error_chain::with_source;
 use crate::wal::sync_dir;
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
-/// A database that was just closed keeps its lock until sled's own threads have ended.
+/// How long to wait for the lock. A database that was just closed holds it until sled's threads have exited.
 const LOCK_WAIT: Duration = Duration::from_secs(5);
 const LOCK_POLL: Duration = Duration::from_millis(20);
 /// Meta tree key for the anchor's row number at the last compaction.
@@ -49,7 +49,7 @@ pub(super) fn open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
 }
 
 fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
-    // sled writes snapshots under this suffix first, and mistakes a truncated one for the latest snapshot.
+    // Delete half-written sled snapshots. sled would otherwise try to load one as its latest snapshot.
     remove_files(dir, |name| name.ends_with(".generating"))?;
     let error = match open_when_unlocked(dir) {
         Err(error) if is_corruption(&error) => error,
@@ -94,7 +94,7 @@ fn open_when_unlocked(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     let started = Instant::now();
     loop {
         match try_open(dir) {
-            // sled reports a held lock as `Other`. The few unrelated errors of this kind are merely delayed.
+            // sled reports a held lock as `Other`. Unrelated `Other` errors are still returned, after the timeout.
             Err(HistoryError::Store(sled::Error::Io(error)))
                 if error.kind() == io::ErrorKind::Other && started.elapsed() < LOCK_WAIT =>
             {
@@ -119,7 +119,7 @@ fn try_open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         let counters = Counters { anchor: Mutex::new(anchor), ..Counters::default() };
         let index = Arc::new(Index::new(dir.with_extension("index")));
         let reader = HistoryReader { rows, counters: Arc::new(counters), index };
-        // If the tail was lost, the stored number is too high.
+        // If the most recent rows were lost, the stored row number is too high, so restart from the anchor.
         let known = if reader.hash(stored)?.is_some() { stored } else { anchor.number };
         let complete = reader.last_contiguous_after(known)?;
         reader.counters.contiguous.store(complete, Ordering::Release);
@@ -239,7 +239,7 @@ fn copy(from: sled::Iter, to: &sled::Tree) -> Result<(), HistoryError> {
     Ok(to.apply_batch(batch)?)
 }
 
-/// Recursively fsyncs `path`. sled does not, and the old database is about to be deleted.
+/// Recursively fsyncs `path`, which sled does not do. The copy must be durable before the old database is deleted.
 fn sync(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         for entry in fs::read_dir(path)? {
@@ -249,7 +249,7 @@ fn sync(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
-/// Swaps in the new database, and rolls back if it fails to open or its tail differs.
+/// Switches to the compacted database. Rolls back if it cannot be opened or its last row does not match `tail`.
 fn replace(dir: &Path, tail: HistoryHead) -> Result<OpenDatabase, HistoryError> {
     let (new, old) = swap_paths(dir);
     rename(dir, &old)?;

@@ -11,7 +11,7 @@ use tessera_core::time::UnixMillis;
 use super::search_index::{Segment, kind_code, segment_of};
 use super::{HistoryError, HistoryReader};
 
-/// Maximum number of rows, up to the end of the requested page, that can be sorted by a text column.
+/// Limit on page offset plus page size when sorting by a text column.
 pub const SORTED_MAX: u64 = 100_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct SearchResult {
 
 /// A condition compiled for one segment.
 enum CompiledCondition<'a> {
-    /// The match result per distinct value, and the dictionary ID per row.
+    /// Whether each dictionary value matches, followed by each row's dictionary ID.
     Text(Vec<bool>, &'a [u16]),
     Number(&'a Condition, Option<u64>),
     Date(DateMatcher<'a>),

@@ -30,7 +30,6 @@ use crate::mutex::locked;
 pub(super) const SEGMENT_ROWS: u64 = if cfg!(test) { 64 } else { 1 << 16 };
 /// Memory budget for cached segments. The oldest are evicted first.
 const CACHE_BYTES: usize = 128 * 1024 * 1024;
-/// Number of rows per read.
 const READ_ROWS: usize = 2048;
 const ZSTD_LEVEL: i32 = 1;
 /// File signature. The last character is the format version.

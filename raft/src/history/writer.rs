@@ -23,7 +23,7 @@ pub(super) struct Writer {
     pub(super) requests: Receiver<Request>,
     pub(super) unflushed: bool,
     pub(super) flushed_at: Instant,
-    /// The last stored row. A row that directly follows it needs no lookup for a duplicate or a successor.
+    /// The last stored row. Appending directly after it skips the database lookups for duplicates and later rows.
     pub(super) tail: HistoryHead,
     /// Blocks that start before this row are pending deletion.
     pub(super) remove_below: u64,
@@ -250,7 +250,7 @@ impl Writer {
                 )?;
             }
             let mut count = 0;
-            // Delete in reverse, so that the straddling block is replaced in the first batch.
+            // Delete in reverse order, so that the block containing the anchor is rewritten in the first batch.
             for old in self.reader.rows.range(..key(first_kept, 0)).keys().rev().take(DELETE_BATCH_KEYS) {
                 batch.remove(old?);
                 count += 1;

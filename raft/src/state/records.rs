@@ -100,7 +100,7 @@ thread_local! {
     static SCRATCH_BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-/// An encoded key in a thread-local buffer, reused because a login performs about thirty lookups across three nodes.
+/// An encoded key. Reuses a thread-local buffer to avoid allocating for each of a login's roughly thirty lookups.
 struct KeyBuf(Vec<u8>);
 
 impl KeyBuf {

@@ -49,7 +49,7 @@ pub(crate) struct Peers {
     ca_cert: Certificate,
     identity: Identity,
     node_identity: Arc<NodeIdentity>,
-    /// The cluster clock, which is fed the wall clock readings in peer responses.
+    /// The cluster clock. Wall clock readings from peer responses are recorded in it.
     clock: Arc<Clock>,
     health: Arc<Health>,
     /// The old leader's vote while leadership is being transferred to this node.
@@ -135,7 +135,7 @@ impl Peers {
         }
     }
 
-    /// Opens a pipeline to a member that has accepted a request under this vote.
+    /// Opens a replication pipeline to a member that has already accepted an append request with this vote.
     pub(super) fn pipeline(
         self: &Arc<Self>,
         target: NodeId,
@@ -171,7 +171,7 @@ impl Peers {
         }
     }
 
-    /// Marks vote requests as part of a leadership transfer from `previous_vote`. `None` clears the mark.
+    /// Flags outgoing vote requests as a transfer from the leader with `previous_vote`. `None` clears the flag.
     pub(crate) fn set_transfer_source(&self, previous_vote: Option<Vote>) {
         *locked(&self.transfer_source) = previous_vote;
     }

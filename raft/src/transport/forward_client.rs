@@ -57,7 +57,7 @@ impl LeaderLink {
         {
             let mut pending = locked(&self.pending);
             let Some(pending) = pending.as_mut() else { return NOT_LEADER };
-            // The leader may drop a reply, so cancelled requests would otherwise stay until the stream closes.
+            // Remove cancelled requests. If the leader never replies, they would stay until the stream closes.
             while pending.first_key_value().is_some_and(|(_, oldest)| oldest.is_closed()) {
                 pending.pop_first();
             }

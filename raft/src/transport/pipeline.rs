@@ -41,7 +41,7 @@ const WINDOW: usize = 2 * IN_FLIGHT_MAX as usize;
 /// Metadata for a request that is awaiting its response.
 #[derive(Clone, Copy)]
 pub(super) struct SentRequest {
-    /// The member's last entry if it accepts the request.
+    /// The log ID at which the follower's log will end if it accepts the request.
     last: Option<proto::LogId>,
     bytes: usize,
     pub(super) has_entries: bool,
@@ -165,7 +165,7 @@ impl Pipeline {
         Self { outgoing, matched, reader: reader.abort_handle() }
     }
 
-    /// Sends the unsent part of `request` and waits until at least its first entry is acknowledged.
+    /// Sends any part of `request` not yet sent, and waits until the follower acknowledges at least the first entry.
     ///
     /// Returns `None` if the stream has closed or the request does not continue it. If `more_follows` is set, the
     /// commit update is piggybacked on the next entry. Cancel safe: a repeated request waits for the same responses.

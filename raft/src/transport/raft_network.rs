@@ -73,7 +73,7 @@ pub(crate) struct Connection {
 /// How the next append request is sent.
 enum SendMode {
     Unary,
-    /// The peer accepted a unary request and supports streaming. Read index connections never go past this state.
+    /// The peer accepted a unary request, so a pipeline can be opened. Read index connections never open one.
     Accepted(SentRequest),
     Pipelined(Pipeline),
 }

@@ -92,7 +92,7 @@ pub enum RecordError {
     Length(u32),
     #[error("expected record checksum {expected:08x}, found {found:08x}")]
     Checksum { expected: u32, found: u32 },
-    /// The checksum is valid, so a newer version wrote the record.
+    /// The record kind is unknown but the checksum is valid, so a newer version must have written it.
     #[error("unknown record kind {0}")]
     UnknownKind(u8),
     /// The checksum is valid, but the body does not match the kind.

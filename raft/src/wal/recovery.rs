@@ -55,7 +55,7 @@ pub enum Corruption {
     SegmentsMissing(u64),
     #[error("the log ends with record {found}, but record {acknowledged} had been acknowledged")]
     BelowMark { found: u64, acknowledged: u64 },
-    /// The log ends at the high-water mark, but its last entry differs.
+    /// The log ends at the high-water mark's sequence number, but its last entry is not the one in the mark.
     #[error("the last entry is {found:?} (term, index), but {acknowledged:?} had been acknowledged")]
     MarkMismatch { found: Option<(u64, u64)>, acknowledged: Option<(u64, u64)> },
     /// The vote is older than one that was already acknowledged.

@@ -20,7 +20,7 @@ fn entry(kind: EntryKind, body: &'static [u8]) -> Record {
     Record::Entry(EntryRecord { position: POSITION, kind, body: Bytes::from_static(body) })
 }
 
-/// Uses sequence 7, second in its write. The expected bytes come from Python's `struct` and `zlib.crc32`.
+/// Each record has sequence number 7 and is second in its write. Expected bytes were computed independently in Python.
 #[test]
 fn records_match_golden_bytes() {
     let golden = [
@@ -323,8 +323,8 @@ fn expect_corruption(dir: &Path) -> Corruption {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// A truncated final write, with or without trailing zeros, recovers a prefix of its entries if it was
-    /// unacknowledged, and is rejected otherwise.
+    /// If a truncated final write was never acknowledged, recovery keeps its intact entries. Otherwise recovery fails.
+    /// Trailing zeros make no difference.
     #[test]
     fn any_prefix_of_the_last_write_is_a_torn_tail(cut_at in any::<prop::sample::Index>(), zeros in any::<bool>()) {
         let dir = tempfile::tempdir().unwrap();

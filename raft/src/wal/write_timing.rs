@@ -9,7 +9,7 @@ use crate::mutex::locked;
 
 /// A new leader writes three times before contacting its followers: its vote, the committed vote and its first entry.
 const WRITES_PER_ELECTION: u32 = 3;
-/// Caps the allowance, so that one very slow write cannot disable the timeouts.
+/// Maximum extra timeout for disk latency, so that one very slow write cannot effectively disable the timeouts.
 const ALLOWANCE_MAX: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, Default)]

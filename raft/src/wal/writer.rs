@@ -168,8 +168,8 @@ impl Writer {
         self.stage(&Record::Purge(upto))
     }
 
-    /// Writes and syncs the staged records. The committed position is piggybacked, and is written on its own only at
-    /// close.
+    /// Writes and syncs the staged records. The committed position is only written along with other records, or when
+    /// the log is closed.
     fn flush(&mut self, close: bool) -> io::Result<()> {
         let committed = self.shared.committed();
         let has_advanced = committed.is_some() && committed != self.position.committed;

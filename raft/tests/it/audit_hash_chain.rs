@@ -81,7 +81,7 @@ async fn modified_row_is_reported() {
     assert_eq!(chain_error(&store).await, Some(ChainError::Modified(17)));
     let other = nodes.get(nodes.leader().await);
     assert_eq!(chain_error(&other).await, None);
-    // The documented remedy: without its history the node fetches all rows again.
+    // Apply the documented fix: delete the node's history, so that it fetches all rows from its peers.
     nodes.kill(victim).await;
     let history = nodes.data_dir(victim).join("history");
     std::fs::rename(&history, history.with_file_name("history.bad")).unwrap();

@@ -9,9 +9,8 @@ use crate::support::{
     wait_until,
 };
 
-/// Time for the replication backoff to reach its one-second maximum.
+/// The replication backoff is capped at one second.
 const UNTIL_MAX_BACKOFF: Duration = Duration::from_millis(1600);
-/// Longer than the maximum backoff.
 const PAST_MAX_BACKOFF: Duration = Duration::from_millis(1500);
 
 /// Node roles after the leadership transfer.
@@ -48,8 +47,8 @@ async fn deposed_leader_survives_purge_of_unreplicated_entries() {
     assert_eq!(counter(&*nodes.converged_state().await, "t"), 11);
 }
 
-/// The old leader's log may now contain the new leader's entries, which the follower would append after the wrong
-/// prefix.
+/// The old leader's log may now contain the new leader's entries. If it sent them, the follower could append them after
+/// entries that the new leader never had.
 #[tokio::test]
 async fn deposed_leader_sends_nothing_to_follower_in_old_term() {
     let mut nodes = TestCluster::bootstrap(3, quick_elections).await;

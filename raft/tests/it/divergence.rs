@@ -93,7 +93,7 @@ fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
     fs::copy(&forged.path, &original.path).unwrap();
 }
 
-/// Repeats the comparison until `running` nodes respond, because each one waits only two seconds per member.
+/// Compares states until `running` nodes respond. Retries are needed because members time out after two seconds.
 async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
     let deadline = Instant::now() + TEST_TIMEOUT;
     loop {

@@ -377,7 +377,7 @@ fn missing_segment_is_rejected() {
     assert!(counts.rejected > 0, "{counts:?}");
 }
 
-/// A backup of the log restored next to a newer high-water mark: later entries or votes are missing.
+/// Simulates restoring an old copy of the log. The newer high-water mark reveals that entries or votes are missing.
 #[test]
 fn stale_log_copy_is_rejected() {
     for only_vote in [false, true] {

@@ -151,7 +151,7 @@ impl TestCluster {
         follower
     }
 
-    /// Returns the nodes that were killed.
+    /// Kills every node except `survivor` and returns their IDs.
     pub(crate) async fn kill_all_but(&mut self, survivor: u64) -> Vec<u64> {
         let others: Vec<u64> = self.running.keys().copied().filter(|id| *id != survivor).collect();
         for id in &others {

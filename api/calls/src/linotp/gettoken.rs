@@ -1,4 +1,4 @@
-//! `/gettoken`: retrieves a token's upcoming OTPs. Served only if removed from the node's list of disabled controllers.
+//! `/gettoken`: retrieves a token's upcoming OTPs. Disabled by default (see `http.disabled_controllers`).
 
 pub(crate) mod getmultiotp;
 pub(crate) mod getotp;

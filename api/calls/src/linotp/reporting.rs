@@ -77,7 +77,7 @@ struct Period {
 #[derive(Serialize, JsonSchema)]
 struct RealmPeriod {
     name: String,
-    /// The peak count per state in the period, or the last earlier count if it did not change; `null` if there is none.
+    /// The peak count per state in the period. Falls back to the last count before the period, then to `null`.
     maxtokencount: Members<Option<u64>>,
 }
 

@@ -50,7 +50,7 @@ fn radius_clients(table: RouteTable) -> RouteTable {
     }
 }
 
-/// Adds administrator sessions and token and user management.
+/// Adds the routes for administrator sessions, token management and user management.
 fn tokens(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/admin/getsession", Open => getsession::{getsession, GETSESSION};
@@ -80,7 +80,7 @@ fn tokens(table: RouteTable) -> RouteTable {
     }
 }
 
-/// Adds logins and phone callbacks.
+/// Adds the routes for user authentication and callbacks from phone apps.
 fn logins(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/validate/check", Open => check::{check, CHECK};
@@ -104,7 +104,7 @@ fn logins(table: RouteTable) -> RouteTable {
     }
 }
 
-/// Adds token lookups, copying between tokens, and validity limits.
+/// Adds the routes for looking up tokens, copying between tokens and setting validity limits.
 fn token_utilities(table: RouteTable) -> RouteTable {
     routes! { table;
         Post "/tools/setPassword", SESSION => set_password::{set_password, SET_PASSWORD};
@@ -191,7 +191,7 @@ fn manage(table: RouteTable) -> RouteTable {
     }
 }
 
-/// Adds audit, monitoring, reporting and maintenance.
+/// Adds the audit, monitoring, reporting and maintenance routes.
 fn monitoring(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/audit/search", needs(&access::VIEW) => search::{search, SEARCH};

@@ -23,7 +23,7 @@ use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::push_wait::{self, PhoneConfirmation};
 
-/// Plugins that store offline data. Sending it to others would waste a hundred of the token's codes.
+/// Plugins that support offline logins. Sending offline data to any other plugin would waste 100 OTPs.
 const OFFLINE_PLUGINS: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
 
 pub(super) const TOKEN: &[Param] = &[
@@ -83,7 +83,7 @@ pub(crate) const RADIUSCHECK: Doc =
         .statuses(&[(204, "Accepted."), (400, "Not accepted.")]);
 
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
-    // The caller is the `rest` module, which also identifies as FreeRADIUS but encodes only once.
+    // FreeRADIUS's `rest` module does not double-encode parameters, unlike the plugin with the same user agent.
     let mut call = call.audited_as("validate/check");
     let request = PrivacyideaCheck { credential: read(&mut call), supports_offline: false };
     Ok(match run(&call, request).await?.verdict.accepted {
@@ -121,7 +121,7 @@ pub(super) fn base_check(call: &Call) -> Check {
 
 fn read(call: &mut Call) -> Credential {
     let transaction_id = call.params.transaction().map(str::to_owned);
-    // Challenges from `initialize` are not stored and are not numeric.
+    // Challenges from `initialize` are not stored. They can be recognised by their non-numeric transaction ID.
     let is_stored = transaction_id
         .iter()
         .flat_map(|id| id.chars())

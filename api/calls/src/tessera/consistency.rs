@@ -15,7 +15,7 @@ use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 use tessera_node::audit::signing::SignAuditError;
 
-/// How long a comparison waits for the digests of large states, in seconds; shorter than the request timeout.
+/// The allowed timeouts for a state comparison, in seconds. The maximum is below the request timeout.
 const TIMEOUT_RANGE: std::ops::RangeInclusive<u64> = 1..=15;
 /// Default timeout in seconds.
 const DEFAULT_TIMEOUT: u64 = 8;
@@ -169,7 +169,7 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         verified: position(check.verified.number, &check.verified.hash),
         signatures: audit.seals,
         signed: audit.signed,
-        // Report a chain error first: signatures come after the rows that they cover.
+        // A hash chain error takes precedence, because signatures follow the rows that they cover.
         fault: broken.or(signature_error),
         complete,
     }))

@@ -1,7 +1,7 @@
 //! Checks that administrators from resolvers still exist and have not changed their password.
 //!
-//! Replicated account state (`standing`) is checked on every call. That would overload an external resolver, so each
-//! node revalidates an active session only periodically (`ApiSettings::revalidation_ttl`).
+//! The replicated account state is checked on every request. Querying an external resolver that often would overload
+//! it, so each node revalidates an active session only periodically (`ApiSettings::revalidation_ttl`).
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -25,7 +25,7 @@ pub struct RevalidationCache {
     entries: Mutex<HashMap<String, CacheEntry>>,
 }
 
-/// A session's claims when it was last confirmed. An older cookie may lack some of them and is then revalidated.
+/// A session's claims at its last revalidation. An older cookie that lacks some of them is revalidated again.
 #[derive(Debug)]
 struct CacheEntry {
     at: Instant,

@@ -31,7 +31,7 @@ pub struct CookieOptions {
 pub struct CookieNames {
     /// Distinguishes this cluster's cookies from those of others.
     cluster: String,
-    /// Whether to also write the common names. False if they hold another cluster's session.
+    /// Whether to also set the cookies under LinOTP's names. False if another cluster's session is using those.
     pub(crate) common: bool,
 }
 

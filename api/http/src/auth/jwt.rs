@@ -24,7 +24,7 @@ pub struct Subject {
     pub realm: String,
     /// Specification of the resolver that checked the password.
     pub resolver: String,
-    /// Whether that resolver ignores case in logins.
+    /// Whether the resolver treats usernames as case-insensitive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) ignores_case: bool,
     /// The user's ID in the resolver. Empty for local administrators, whose ID is their username, and in tokens from
@@ -43,7 +43,7 @@ pub struct Claims {
     /// The sign-in time in milliseconds, preserved across renewals. Absent in tokens from earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) began_at: Option<u64>,
-    /// Identifies the session for logout. Renewals keep it, so a logout ends every copy of the session.
+    /// The session ID. It survives renewals, so logging out invalidates both old and renewed tokens.
     pub jti: String,
     /// [`ACCESS`], [`PASSWORD`] or [`PRIVACYIDEA`].
     #[serde(rename = "type")]
@@ -55,8 +55,7 @@ pub struct Claims {
     /// A fingerprint of the account state. The session ends when it changes.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub standing: String,
-    /// For administrators from a resolver, a fingerprint of the credential that it reported at login. Empty if it
-    /// reported none.
+    /// A fingerprint of the credential that the administrator's resolver reported at login, or empty if there was none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub credential: String,
     /// The expiry time, or `None` if the token never expires.

@@ -42,8 +42,8 @@ impl Claims {
         lifetime.deadline(self.started_at()) <= now.seconds()
     }
 
-    /// Returns the latest time at which any copy of the session can expire. A copy may have just been renewed, possibly
-    /// by a node with a longer lifetime.
+    /// Returns the latest possible expiry of any token of this session. Another node, possibly configured with a
+    /// longer session lifetime, may have just renewed it.
     pub fn latest_expiry(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
         match self.exp {
             Some(end) if lifetime.expires > 0 => {

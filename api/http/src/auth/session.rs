@@ -1,6 +1,6 @@
 //! An administrator's session: created at login, checked on every call, renewed before it expires.
 //!
-//! The signing key and revocations are replicated, so a session is valid on every node and ends on every node.
+//! The signing key and revocations are replicated, so both logins and logouts take effect on every node.
 
 use http::{HeaderMap, Method};
 use subtle::ConstantTimeEq as _;
@@ -53,7 +53,7 @@ pub struct Session {
     pub(crate) may_renew: bool,
 }
 
-/// Validates the request's session. `state` must include every logout so far.
+/// Validates the request's session. `state` must be up to date so that no logout is missed.
 ///
 /// Fails if the administrator was removed, was signed out or has changed their password. For administrators from
 /// resolvers, [`super::admin_recheck`] checks this.
@@ -118,7 +118,7 @@ fn claimed_id(admitted: &AuthenticatedAdmin) -> String {
     }
 }
 
-/// A stateless token that proves a sign-in for a single purpose.
+/// A stateless authentication token that is valid for one purpose only.
 #[derive(Clone, Copy, Debug)]
 pub struct ScopedToken {
     kind: &'static str,
@@ -220,7 +220,7 @@ pub(crate) fn revalidate(
     key(state, keyring).is_some_and(|key| claims.update_from(&key, current)) && !claims.is_signed_out(state)
 }
 
-/// The claims that stay the same across renewals, apart from the administrator.
+/// The claims, other than the subject, that are preserved when a session is renewed.
 struct SessionIdentity {
     jti: String,
     fingerprint: String,
@@ -268,14 +268,14 @@ pub struct RequestCredentials<'a> {
     /// All methods except GET and HEAD require the CSRF token.
     pub method: &'a Method,
     pub headers: &'a HeaderMap,
-    /// The form field with the CSRF token, if forms may carry it.
+    /// The CSRF token from the form body, if the endpoint accepts it there.
     pub(crate) form_csrf: Option<&'a str>,
-    /// The session ID, which `/admin/getsession` clients send instead because they do not track CSRF token renewals.
+    /// The session ID. `/admin/getsession` clients send it in place of the CSRF token, which changes on renewal.
     pub(crate) legacy_id: Option<&'a str>,
 }
 
 impl RequestCredentials<'_> {
-    /// Validates the session. `state` must include every logout so far.
+    /// Validates the session. `state` must be up to date so that no logout is missed.
     ///
     /// If two sessions are valid, the newer one wins. An older node updates only the common cookies, and pages read the
     /// newest CSRF token, so reads and writes could otherwise run as different administrators.

@@ -19,7 +19,7 @@ const LOGIN_ENDPOINTS: [&str; 9] = [
     "/validate/samlcheck",
 ];
 
-/// The minimum interval between readings that are compared.
+/// The minimum time between the two readings from which the load is computed.
 const MIN_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Login counts since the node started: cumulative for each of the [`BUCKETS`], and in total.

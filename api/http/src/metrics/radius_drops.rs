@@ -1,4 +1,4 @@
-//! Tracks dropped RADIUS packets. The client only sees a timeout, so the reason must be visible here.
+//! Tracks dropped RADIUS packets. The client sees only a timeout, so administrators need the server to report why.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,7 +10,7 @@ use tessera_core::time::UnixMillis;
 use super::drop_reason::DropReason;
 use crate::language::Language;
 
-/// The minimum interval between log lines per reason, because anyone can send packets.
+/// Each drop reason is logged at most once per this interval, so that an attacker cannot flood the log.
 const LOG_SECONDS: u64 = 10;
 /// How long a dropped packet is shown to administrators.
 const RETENTION_SECONDS: u64 = 600;

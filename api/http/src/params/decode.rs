@@ -249,7 +249,7 @@ const WINDOWS_1252: [char; 32] = [
 ];
 
 fn latin1(bytes: &[u8]) -> String {
-    // Each byte expands to at most three. Reallocation would leave copies in memory.
+    // Reserve the worst case of three UTF-8 bytes per input byte. Reallocating would leave copies of secrets in memory.
     let mut text = String::with_capacity(bytes.len().saturating_mul(3));
     text.extend(bytes.iter().map(|byte| {
         let index = byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.get(usize::from(index)));
@@ -404,7 +404,7 @@ mod tests {
         assert_eq!(params.take_file("file"), Some(("schl\u{fc}ssel.csv".to_owned(), vec![0xfc])));
     }
 
-    /// A buffer that grows leaves a copy of its contents behind.
+    /// Reallocating the buffer would leave a copy of a password in freed memory.
     #[test]
     fn decode_buffer_is_preallocated() {
         for text in ["secret+password".to_owned(), "%41".repeat(100), "a%fc".repeat(1000)] {

@@ -1,11 +1,11 @@
 //! Decides which failures a successful login refunds.
 //!
-//! Several users can share an address or name, and one of them must not earn guesses at the others by logging in. A
-//! login therefore refunds only failures that concerned the same user.
+//! Several users can share an address or name. A login refunds only that user's own failures, so that an attacker
+//! cannot gain extra guesses against other users by logging in to their own account.
 //!
-//! As an exception, each user may refund one other failure per address and minute. A login server also forwards
-//! mistyped names, and a challenge response may reach a different node than the request did; the server's many users
-//! offset those failures.
+//! As an exception, each user may refund one unrelated failure per address per minute. Without this, a busy login
+//! server would accumulate failures that are never refunded: mistyped usernames, and challenges that are answered on a
+//! different node.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -28,7 +28,7 @@ struct Account {
 }
 
 impl Refunds {
-    /// Records that a failure concerning `owners` was counted against `counted`.
+    /// Records that a failed login for `owners` was charged to the rate limit key `counted`.
     pub(super) fn record_failure(&self, counted: LimitKey, owners: &[LimitKey], now: u64) {
         if matches!(counted, LimitKey::User(_)) {
             return;

@@ -17,10 +17,10 @@ const USER_WRITES_MIN: u64 = 120;
 /// A kind of write, with the affected user if known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Write {
-    /// Only the audit row of a failed login. The failure limit normally stops these earlier, but it does not cover
-    /// RADIUS clients or clients that disconnect before the reply.
+    /// The audit row of a failed login, with no state change. The failure limit normally blocks these first, but it
+    /// does not cover RADIUS clients or clients that disconnect before the reply.
     FailedLogin,
-    /// Only an audit row.
+    /// Any other audit row, with no state change.
     AuditRow(Option<LimitKey>),
     /// A state change.
     Change(Option<LimitKey>),

@@ -19,7 +19,7 @@ use tracing::Instrument as _;
 const QUEUED_CHUNKS_MAX: usize = 2;
 /// The reply is aborted if the client reads nothing for this long.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time limit for a whole reply, because other lists wait for its permit.
+/// The time limit for sending a whole reply. A slow reply holds a permit that other list requests are waiting for.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(3600);
 const CHUNK_BYTES: usize = 64 * 1024;
 
@@ -52,7 +52,7 @@ impl ChunkedBody {
         W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
     {
         let (sender, body) = Self::channel();
-        // The thread waits only for this channel, so it ends whenever the task does.
+        // The writer thread blocks only on this channel, so it exits as soon as the receiving task ends.
         let (chunk_sender, mut pieces) = channel::<Bytes>(1);
         let writer_task = spawn_blocking(move || {
             let mut writer = ChunkWriter { chunks: chunk_sender, buffer: Vec::with_capacity(CHUNK_BYTES) };

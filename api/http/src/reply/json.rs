@@ -46,7 +46,7 @@ impl Formatter for OneLine {
     }
 }
 
-/// Escapes everything but printable ASCII; the layout is the inner formatter's.
+/// Escapes all characters except printable ASCII, and delegates layout to the inner formatter.
 struct Ascii<F>(F);
 
 impl<F: Formatter> Formatter for Ascii<F> {

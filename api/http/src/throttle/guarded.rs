@@ -147,15 +147,15 @@ impl Attempt {
         let user = self.subjects.first().copied().or(self.verified);
         let (change, changes_state) =
             (Write::Change(user), end == AttemptOutcome::Replied && cx.changes_state());
-        // For a user, this must not depend on the result. If only wrong codes were throttled, they would bypass the
-        // fail counter.
+        // Throttling a user must not depend on whether the code was correct. If only wrong codes were throttled, they
+        // would never increment the fail counter.
         let may_wait = changes_state || (user.is_some() && is_audited);
         if may_wait && self.throttled.is_none() && self.counted != Some((change, true)) {
             self.throttled = shared.writes.retry_after(&limit_state.client, change).map(Throttled::Writes);
         }
         let end = if self.throttled.is_some() { AttemptOutcome::Refused } else { end };
         let is_success = end == AttemptOutcome::Replied && cx.audit.success;
-        // A self-service sign-in has no subject. It may need only a password, and it stores a session each time.
+        // Self-service sign-ins have no subject and stay limited: a password may suffice, and each stores a session.
         let is_login = self.verified.is_some_and(|owner| self.subjects.contains(&owner));
         let write = match end {
             AttemptOutcome::Undecided => return,
@@ -184,12 +184,12 @@ impl Attempt {
         matches!(self.throttled, Some(Throttled::Writes(_)))
     }
 
-    /// Counts the write unless an earlier attempt has; returns true if it is within the limit.
+    /// Charges the write to the limit, at most once per request. Returns true if it is within the limit.
     fn count(&mut self, shared: &SharedState, client: &[LimitKey], write: Write) -> bool {
         if let Some((_, is_allowed)) = self.counted.filter(|(counted, _)| *counted == write) {
             return is_allowed;
         }
-        // A change that gets here has already passed the limit.
+        // State changes were already checked against the limit before this point.
         let is_allowed =
             matches!(write, Write::Change(_)) || shared.writes.retry_after(client, write).is_none();
         if is_allowed {

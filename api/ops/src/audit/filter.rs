@@ -76,7 +76,7 @@ const READ_ONLY_ACTIONS: [&str; 35] = [
     "cluster/keys",
 ];
 
-/// Signing in and out.
+/// Audit actions for administrator login and logout.
 const SIGN_IN: [&str; 2] = ["admin/login", "admin/logout"];
 
 /// Parses the search. `include_reads` is the default for the `looked` parameter.
@@ -139,7 +139,7 @@ fn filter(search: &Search) -> Filter {
         }
     }
     if !search.include_reads {
-        // Denied reads are still shown.
+        // Hide read-only actions, unless they were denied.
         all.push(Filter::except(Filter::All(vec![
             succeeded(true),
             globs(Column::Action, &READ_ONLY_ACTIONS),

@@ -14,10 +14,10 @@ use tracing::Instrument as _;
 
 use super::count_serious;
 
-/// The checks read all tokens and ask all nodes, so pages repeat them only this often, or when the configuration has
-/// changed.
+/// How long the result is cached, unless the configuration changes. The checks are expensive: they read every token
+/// and query every node.
 const CACHE_TTL: Duration = Duration::from_secs(60);
-/// How long a page waits for the checks before it shows the previous number.
+/// How long a page waits for the checks before falling back to the cached count.
 const WAIT_MAX: Duration = Duration::from_millis(250);
 
 /// The number of serious findings when the checks last ran on this node.
@@ -44,7 +44,7 @@ impl DoctorCache {
         if self.start_if_due(node.configuration().revision) {
             let (cache, node, caller) = (self.clone(), node.clone(), call.caller.clone());
             let checks = async move { drop(cache.refresh(&node, &caller).await) };
-            // The task continues after the timeout, and a later page shows its result.
+            // On timeout the task keeps running, and a later page load picks up its result.
             let _ = tokio::time::timeout(WAIT_MAX, tokio::spawn(checks.instrument(request_span()))).await;
         }
         self.last().serious

@@ -14,7 +14,7 @@ use tessera_core::user::RealmName;
 
 use super::{DAY_MS, date_param, remove, visible_reports};
 
-/// The maximum number of steps, unless the period spans more years than this.
+/// The maximum number of steps in a trend. Exceeded only if even one-year steps cannot cover the period.
 const STEPS_MAX: u64 = 31;
 /// Step lengths in days: a day, a week, roughly a month, a year.
 const STEP_DAYS: [u64; 4] = [1, 7, 30, 365];
@@ -84,7 +84,7 @@ impl Steps {
 pub struct Trend {
     /// The peak count in each step, or the previous count if nothing changed. `None` before the first report.
     pub steps: Vec<Option<u64>>,
-    /// The period's peak count, and its time unless it predates the period.
+    /// The peak count in the period and when it was reached. The time is `None` if that was before the period.
     pub highest: Option<(u64, Option<UnixMillis>)>,
     /// The all-time peak count.
     pub all_time: Option<u64>,

@@ -15,7 +15,7 @@ fn preview_row(Row { line_number, token, counter, .. }: &Row) -> Value {
     let assignment = token.assignment.as_deref();
     let user = assignment.and_then(|assignment| assignment.user.as_deref());
     let has_pin = assignment.is_some_and(|assignment| assignment.pin.is_some());
-    // As in reports, hide an invalid serial, because it may be a seed.
+    // Hide an invalid serial, as the import report does, because it may be a seed in the wrong column.
     let serial = serial::parse(&token.serial).map_or("", |_| &*token.serial);
     let all = [
         ("line", json!(line_number)),

@@ -197,7 +197,7 @@ fn import_without_a_permit_gets_retry_after() {
     let admin = runtime.block_on(server.admin());
     let file: Vec<String> = (0..1000).map(|number| format!("T{number},{SEED}")).collect();
     let parameters = [("type", "oathcsv"), ("report", "lines"), ("strict", "false"), ("dryrun", "true")];
-    // An import continues after the reply headers are sent. On a runtime that is not driven, it keeps its permit.
+    // Stall imports by running them on runtimes that are no longer polled, so that they keep holding their permits.
     let mut stalled = Vec::new();
     let refused = loop {
         assert!(stalled.len() <= 2, "a node has at most two import permits");

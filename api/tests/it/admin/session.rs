@@ -122,7 +122,7 @@ async fn session_is_renewed_near_expiry() {
     assert_eq!(admin.get("/admin/show").await.json()["result"]["status"], Value::Bool(true));
 }
 
-/// Every call renews the session. Logging out either copy ends both.
+/// Every request renews the session. Logging out with the old or the renewed cookie invalidates both.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_logout_ends_every_renewal_of_the_session() {
     let server = Server::with(always_renew()).await;
@@ -212,7 +212,7 @@ async fn password_change_ends_a_session_from_an_older_version() {
     wait_until_ended(&session).await;
 }
 
-/// Calls that work without quorum skip the resolver, so a deleted user could otherwise renew a session forever.
+/// Endpoints that work without quorum skip revalidation. If they renewed sessions, a deleted user could stay logged in.
 #[tokio::test(flavor = "multi_thread")]
 async fn resolver_sessions_are_renewed_only_after_revalidation() {
     let (server, _) =

@@ -109,7 +109,7 @@ pub(super) async fn pages_have_rows_of_cells_and_no_envelope(server: &Server) {
     assert_eq!(json!(columns(&reply, names)[0]), expected);
     let date = row["cell"][1].as_str().unwrap();
     assert!(date.len() == 29 && date.ends_with("+00:00") && date.as_bytes()[10] == b'T', "{date}");
-    // The search itself is audited, and counted by the next one.
+    // Each search writes an audit row, which shows up in the next search's total.
     let total =
         async || admin.get("/audit/search?page=7&rp=1&action=audit/search").await.json()["total"].as_u64();
     let before = total().await.unwrap();

@@ -100,7 +100,7 @@ pub(crate) async fn policies_round_trip_through_a_file(server: &Server) {
     let refused = upload(&admin, server, "[a]\nscope = authentication\n").await.text();
     assert!(refused.contains("<code>-311</code>") && refused.contains("policy a has no action"), "{refused}");
     assert_eq!(admin.post("/system/importPolicy", "").await.error().0, 905);
-    // A plain field is answered in JSON.
+    // If the file is sent as a plain form field, the reply is JSON.
     let encoded: String = form_urlencoded::byte_serialize(file.as_bytes()).collect();
     assert_eq!(admin.post("/system/importPolicy", &format!("file={encoded}")).await.value(), true);
     assert_eq!(admin.post("/system/importPolicy", "file=%5Ba%5D").await.error().0, -311);
@@ -141,7 +141,7 @@ pub(crate) async fn logins_follow_policies(server: &Server) {
     assert_eq!(refused["detail"], json!({"error": "wrong otp value", "reason": "wrong_otp"}));
 }
 
-/// As in LinOTP, a challenge is not a success, and the client may learn why.
+/// As in LinOTP, issuing a challenge counts as a failed login, so `detail_on_fail` applies to it.
 pub(crate) async fn detail_on_fail_reports_challenge_created(server: &Server) {
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "&user=alice&pin=1234").await;

@@ -106,7 +106,7 @@ impl<'a> Browser<'a> {
 }
 
 impl TestResponse {
-    /// The detail is null if absent.
+    /// Returns `result.value` and `detail`. A missing `detail` is returned as null.
     #[track_caller]
     pub(super) fn value_and_detail(&self) -> (Value, Value) {
         (self.value(), self.json()["detail"].clone())

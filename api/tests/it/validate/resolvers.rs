@@ -56,7 +56,7 @@ async fn dead_resolver_does_not_block_other_logins() {
     }
     let database = TcpListener::bind("127.0.0.1:0").unwrap();
     set_dead_database(&admin, database.local_addr().unwrap().port(), "slowsql", "").await;
-    // The token joins its owner's current realms.
+    // The token is added to the realms that its owner belongs to at enrollment.
     admin.enroll("T1", "user=alice&pin=1234").await;
 
     let clock = StoppedClock::new();

@@ -32,8 +32,8 @@ pub(crate) struct AdminContext {
 
 impl AdminContext {
     pub(crate) async fn open(call: &Call, section: Section) -> Result<Self, Failure> {
-        // Local state is at least as recent as the state that validated the session. Reading it lets pages that only
-        // need local data work without a quorum.
+        // Read the permissions from local state, so that pages that only need local data work without a quorum. This is
+        // safe because local state is at least as recent as the state used to validate the session.
         let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unaudited)?;
         let health = match rights.has_anywhere("cluster/read") {
             true => Some(call.shared.extension::<HealthCache>().health(&call.shared.node).await),
@@ -114,7 +114,7 @@ impl AdminContext {
         }
     }
 
-    /// Returns the user realms in which the administrator has at least one permission.
+    /// Returns the realms, other than the admin realm, in which the administrator has at least one permission.
     pub(crate) fn realms(&self) -> impl Iterator<Item = &RealmName> {
         let all = self.rights.by_realm.iter();
         all.filter(|(name, rights)| name.as_str() != ADMIN_REALM && !rights.is_empty()).map(|(name, _)| name)

@@ -4,7 +4,7 @@ use tessera_api_http::language::Language;
 use tessera_core::fields::Field;
 use tessera_core::message::provider_class::ProviderClass;
 
-/// The keys that share a translation, the label, and the help.
+/// A tuple of the field keys it applies to, the German label and the German help text.
 type Translation = (&'static [&'static str], &'static str, &'static str);
 
 const CA_HELP: &str = "PEM-Format. Leer lassen, um die CAs der Knoten zu verwenden.";

@@ -51,7 +51,7 @@ pub(crate) fn message(
         "disable" => ("disabled", "deaktiviert", "enable"),
         "unassign" => ("unassigned", "nicht mehr zugewiesen", ""),
         "assign" => ("assigned", "zugewiesen", ""),
-        // These apply to all of a user's tokens. The opposite action would not restore each token's previous state.
+        // No undo: these actions affect all of a user's tokens, whose previous states may have differed.
         "unblock" => ("enabled", "aktiviert", ""),
         "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
         "sign-out" => ("is signed out everywhere", "ist überall abgemeldet", ""),

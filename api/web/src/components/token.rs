@@ -59,7 +59,7 @@ impl TokenTypeLabel {
     }
 }
 
-/// A token's most significant state.
+/// The status displayed for a token. If several apply, the most important one is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
     Ready,

@@ -66,7 +66,7 @@ fn page(
         .find(is_chosen)
         .filter(|token| challenge.is_some() || !token.needs_challenge());
     let preferred = tokens.first().copied().filter(|token| chosen.is_none() && token.needs_challenge());
-    // All apps and key fobs share one field.
+    // A single input field accepts codes from any of the user's apps and hardware tokens.
     let mut code_tokens: Vec<&OwnToken> =
         tokens.iter().copied().filter(|token| troubleshooting::handler::can_drift(token)).collect();
     if chosen.is_some() || code_tokens.is_empty() {

@@ -37,7 +37,7 @@ impl PortalContext {
         }
     }
 
-    /// Requires a recent second factor up front, so that the user does not fill in a form in vain.
+    /// Fails unless the user recently verified a second factor. Called before showing a form, so no input is lost.
     pub(super) fn require_fresh_factor(&self) -> Result<(), Failure> {
         if self.account.needs_step_up { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
     }
@@ -135,7 +135,7 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
 }
 
 pub(super) fn next_url(call: &Call) -> &str {
-    // The session may have expired on one of these steps. Do not return to them.
+    // Never redirect back to a sign-in step, which `next` may point to if the session expired there.
     let is_step = |address: &str| {
         ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
             .iter()

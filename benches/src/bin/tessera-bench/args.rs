@@ -13,7 +13,7 @@ pub(crate) enum Mode {
     Fresh,
     /// An OTP outside the look-ahead window, which must be rejected.
     Wrong,
-    /// Every OTP twice, the second time to another node; must be accepted, then rejected.
+    /// Send each OTP to two nodes in turn; the first must accept it and the second reject it.
     Replay,
     /// A cycle of eight fresh OTPs, one wrong OTP and one replay.
     Mixed,
@@ -58,7 +58,7 @@ pub(crate) struct Args {
     /// Send logins over RADIUS to this address; give one per --url.
     #[arg(long, value_name = "IP:PORT")]
     pub(crate) radius: Vec<SocketAddr>,
-    /// Measure a baseline server of this kind at the URLs instead.
+    /// Treat the URLs as baseline servers of this kind instead of Tessera nodes.
     #[arg(long, value_enum, conflicts_with_all = ["radius", "mode", "cleanup"])]
     pub(crate) yardstick: Option<Baseline>,
     /// Administrator account used to enroll the tokens.

@@ -83,7 +83,7 @@ where
 pub(crate) struct Connection(Option<SendRequest<Full<Bytes>>>);
 
 impl Connection {
-    /// Sends a check and waits for its result.
+    /// Sends a `/validate/check` request and waits up to `limit` for the result.
     pub(crate) async fn check(&mut self, target: &Target, body: String, limit: Duration) -> Outcome {
         let Some(sender) = self.ready(target).await else { return Outcome::Unsent };
         let request = Request::post(target.path.as_str())

@@ -307,7 +307,7 @@ mod tests {
         assert_eq!(plan.record(&step, UNREADABLE), StatsBucket::Unexpected);
     }
 
-    /// The random candidate is itself in the window: 755224 is the OTP for counter 0.
+    /// Covers a randomly chosen "wrong" OTP that happens to be valid: 755224 is the OTP for counter 0.
     #[test]
     fn a_random_otp_inside_the_window_is_not_sent_as_wrong() {
         let mut token = BenchToken::new("alice".to_owned(), Hotp::new(b"12345678901234567890").unwrap());

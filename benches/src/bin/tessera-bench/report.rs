@@ -15,7 +15,7 @@ pub(crate) struct Report {
     connections: usize,
     users: usize,
     seconds: u64,
-    /// Expected verdicts per second.
+    /// Requests per second that returned the expected verdict.
     throughput: f64,
     good: u64,
     unexpected: u64,

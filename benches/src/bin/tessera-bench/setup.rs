@@ -19,9 +19,9 @@ const FAIL_LIMIT_KEY: &str = "DefaultMaxFailCount";
 const FAIL_LIMIT: &str = "1000000000";
 /// The setting for the look-ahead window of new tokens.
 const WINDOW_KEY: &str = "DefaultCountWindow";
-/// The minimum window that wrong OTPs must avoid.
+/// Minimum number of upcoming counters that a deliberately wrong OTP is checked against.
 const WINDOW_MIN: u64 = 32;
-/// Above this window, computing wrong OTPs would cost more than sending them.
+/// Maximum look-ahead window. With a larger one, computing wrong OTPs would cost more than sending them.
 const WINDOW_MAX: u64 = 10_000;
 const CONCURRENT_ENROLLMENTS: usize = 8;
 /// Enrollment involves resolvers and policies, so it may take longer than a check.
@@ -62,7 +62,7 @@ pub(crate) fn dummy_tokens(args: &Args) -> anyhow::Result<TokenPool> {
 
 /// Creates users, resolver and realm, and enrolls one token per user.
 ///
-/// The fail counter limit is a default for new tokens, so it is raised only during enrollment.
+/// Tokens copy the default fail counter limit when they are created, so the default is raised only during enrollment.
 pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<TokenPool> {
     let path = passwd_path(args);
     std::fs::write(&path, passwd_lines(args.users))

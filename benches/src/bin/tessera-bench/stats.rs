@@ -20,7 +20,7 @@ pub(crate) struct NodeCounts {
 
 /// Statistics for one client, or merged across all clients.
 pub(crate) struct Stats {
-    /// Expected verdicts during the measurement.
+    /// Number of requests that returned the expected verdict during the measurement.
     pub(crate) good: u64,
     /// Unexpected verdicts, including those during the warm-up.
     pub(crate) unexpected: u64,
@@ -28,10 +28,10 @@ pub(crate) struct Stats {
     pub(crate) errors: u64,
     /// OTPs resent after an unknown outcome, for which either verdict is acceptable.
     pub(crate) settled: u64,
-    /// Expected verdicts that arrived after the measurement ended.
+    /// Number of correct responses that arrived after the measurement ended.
     pub(crate) late: u64,
     pub(crate) nodes: Vec<NodeCounts>,
-    /// Latencies of the expected verdicts, in microseconds.
+    /// Latencies of the requests that returned the expected verdict, in microseconds.
     pub(crate) latency: Histogram<u64>,
     /// Descriptions of the first unexpected verdicts.
     pub(crate) samples: Vec<String>,

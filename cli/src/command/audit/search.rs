@@ -101,7 +101,7 @@ fn column(name: &str) -> Option<&'static str> {
 }
 
 impl Filters {
-    /// The filters by column, named as in `/api/v2/auditlog/`.
+    /// Returns the filters as (column, pattern) pairs, using the column names of `/api/v2/auditlog/`.
     fn columns(&self) -> Vec<(String, String)> {
         // Administrators are recorded as `login@realm (resolver)` in quotation marks.
         let administrator = self.administrator.as_ref().map(|login| match login.contains(['@', '*']) {
@@ -173,7 +173,7 @@ impl Search {
     }
 }
 
-/// Returns a row as JSON, with the reason code of a failed login. The server derives its code the same way.
+/// Converts a row to JSON and, for a failed login, adds the same reason code that the server would report.
 fn with_reason(record: &AuditRecord) -> Value {
     let mut value = json!(record);
     let reason = FailureReason::from_detail(&record.action_detail).filter(|_| !record.success);

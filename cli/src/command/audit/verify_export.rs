@@ -14,7 +14,7 @@ use tessera_node::store::HistoryHead;
 use crate::exit::CheckFailed;
 use crate::output::{self, Format};
 
-/// Anyone can recompute the hashes, so a chain without a signature proves nothing.
+/// The error for an unsigned export. Anyone can recompute the hashes, so an unsigned chain proves nothing.
 const UNSIGNED_ERROR: &str =
     "no row is signed: the signatures were removed, or the cluster had not signed any rows yet; export again";
 
@@ -90,7 +90,7 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
         }
     }
     let (signatures, signed) = verifier.signed();
-    // A signature for the row before the export covers none of the rows in it.
+    // A signature only counts if it covers at least one exported row.
     let error = error.or_else(|| (signed <= head.before.number).then(|| UNSIGNED_ERROR.to_owned()));
     let outcome =
         Verification { ok: error.is_none(), last: verifier.last(), signatures, signed, fault: error };
@@ -101,7 +101,7 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
     }
 }
 
-/// `last_event` is the last row that is not a signature itself.
+/// Prints the verification result. `last_event` is the number of the last row, ignoring signature rows.
 fn print(outcome: &Verification, last_event: u64, format: Format) -> anyhow::Result<()> {
     if format == Format::Json {
         return output::json(outcome);

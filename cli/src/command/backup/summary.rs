@@ -78,8 +78,8 @@ fn as_text(path: &Path, content: &BackupContents, checked: bool) -> Vec<String> 
 
 /// Returns one line for each cluster key needed to read the backup.
 ///
-/// After a rotation the old key is not needed: the key that verifies PINs hashed under it is sealed under the
-/// newest key.
+/// The old cluster key is not needed after a rotation. Older PIN hashes can still be verified, because their hashing
+/// key is stored encrypted with the newest cluster key.
 fn required_key_lines(keys: &[KeyReport], checked: bool) -> Vec<String> {
     let mut needed: Vec<KeyReport> = keys.iter().filter(|key| key.sealed > 0).cloned().collect();
     if let Some(newest) = needed.iter_mut().max_by_key(|key| key.id) {

@@ -2,8 +2,8 @@
 //! volumes.
 //!
 //! A machine without data cannot distinguish a first start from total data loss, and would bootstrap an empty
-//! cluster that looks healthy. The founder therefore creates the marker first. Kubernetes creates an object
-//! only once, so only one machine succeeds.
+//! cluster that looks healthy. The bootstrapping machine (the founder) therefore creates the marker first.
+//! Kubernetes rejects duplicate objects, so only one machine succeeds.
 //!
 //! The marker is created before the cluster, because a cluster must never exist without one. To survive a
 //! crash between the two steps, the marker holds a random nonce that is also stored next to the founder's
@@ -33,12 +33,12 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 const API_RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long to wait before rechecking a marker that belongs to another machine.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(10);
-/// The marker's key for the founder's nonce. The pod manifest exposes it as an environment variable.
+/// The `ConfigMap` key that holds the bootstrap nonce. The pod manifest exposes it as an environment variable.
 const FOUNDER_KEY: &str = "founder";
 /// Size limit for the nonce file.
 const NONCE_BYTES_MAX: u64 = 64;
-/// A placeholder for `cluster.join` that matches no machine, so that none is first in the list and allowed to
-/// bootstrap. This works even if the marker is only read through environment variables.
+/// A dummy `cluster.join` entry that matches no machine. Only the first machine in that list may bootstrap, so this
+/// prevents a second bootstrap even if the marker is only visible through environment variables.
 const PLACEHOLDER_PEER: &str = "the-former-cluster.invalid:7580";
 
 /// Returns the error message for a marker whose cluster is unreachable, with recovery instructions.
@@ -63,7 +63,7 @@ pub(super) struct Marker {
     nonce_file: PathBuf,
     /// The API client, or the reason why none is available.
     api: Result<KubernetesApi, String>,
-    /// The founder's nonce from the environment, if the marker existed when this process started.
+    /// The bootstrap nonce read from the environment. Set only if the marker existed when this process started.
     known_founder: Option<String>,
     first_attempt: Option<Instant>,
     /// Whether the marker existed according to the last response.
@@ -162,7 +162,7 @@ impl Marker {
     /// Creates the marker for an existing cluster if it is missing. A failure is only reported, since the
     /// next start retries.
     pub(super) async fn ensure_exists(&self) {
-        // A pod without a service account was configured that way deliberately.
+        // Do not warn if the pod has no service account: that is a deliberate configuration.
         if self.api.is_err() {
             return;
         }
@@ -211,7 +211,7 @@ impl Marker {
         let (status, reply) = self.api()?.send(Method::POST, None, Some(&object)).await?;
         match status {
             status if status.is_success() => Ok(true),
-            // Quota conflicts have the same status.
+            // Check the reason too, because quota conflicts also return 409.
             StatusCode::CONFLICT if text_at(&reply, "/reason") == Some("AlreadyExists") => Ok(false),
             _ => Err(api_error(status, &reply)),
         }

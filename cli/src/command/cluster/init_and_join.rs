@@ -24,7 +24,7 @@ pub(crate) struct Init {
     /// Node configuration file
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Seconds to wait for the node to become ready; 0 writes the request and returns
+    /// Seconds to wait for the node to become ready; 0 returns without waiting
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
 }
@@ -40,7 +40,7 @@ pub(crate) struct Join {
     /// Cluster address of an existing member; may be repeated
     #[arg(long, value_name = "HOST:PORT")]
     peer: Vec<String>,
-    /// Seconds to wait for the node to become ready; 0 writes the request and returns
+    /// Seconds to wait for the node to become ready; 0 returns without waiting
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
 }

@@ -10,7 +10,7 @@ use super::progress::{self, Poll, quorum_summary, status};
 use crate::command::connection::Connection;
 use crate::output::{self, Format};
 
-/// Default lifetime of a replacement's join token in seconds, which is also the time to wait for the node.
+/// Default join token lifetime for `replace`, in seconds. The command also waits this long for the new node.
 const REPLACE_SECONDS: u64 = 3600;
 
 #[derive(Args, Debug)]

@@ -27,8 +27,7 @@ use crate::output;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Lifetime of the join token. It is long because the server may start late, for example after an image pull.
 const TOKEN_SECONDS: u64 = 86_400;
-/// Request timeout in seconds. It is short so that a cluster outage does not delay the restart of its own
-/// nodes.
+/// Request timeout in seconds. Kept short so that a node can restart quickly while the rest of the cluster is down.
 const REQUEST_SECONDS: u64 = 3;
 
 #[derive(Args, Debug)]
@@ -247,7 +246,7 @@ impl Machine {
         self.config.node.data_dir.with_file_name(name)
     }
 
-    /// Moves a removed node's data aside, replacing the data of any earlier removal.
+    /// Archives a removed node's data directory, overwriting any previous archive.
     fn archive_data(&self, id: u64) -> anyhow::Result<()> {
         let (data, archive) = (&self.config.node.data_dir, self.sibling_path("removed"));
         output::note(&format!(

@@ -26,8 +26,8 @@ pub(crate) struct Shrink {
     /// Cluster addresses of the members to keep
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', required = true)]
     keep: Vec<String>,
-    /// Previous node configuration; if no node is reachable, succeed as long as --keep covers its
-    /// `cluster.join`
+    /// Previous node configuration; lets the command succeed while the cluster is down, provided that --keep
+    /// includes every address in that file's `cluster.join`
     #[arg(long, value_name = "FILE")]
     until_now: Option<PathBuf>,
     /// Seconds to wait for each removal

@@ -11,7 +11,7 @@ use super::progress::{self, Poll, status};
 use crate::command::connection::Connection;
 use crate::output;
 
-/// A snapshot of a million tokens takes seconds; a slow disk may need much longer.
+/// Default wait time. A snapshot of a million tokens normally takes seconds, but much longer on a slow disk.
 const WAIT_SECONDS: u64 = 300;
 
 #[derive(Args, Debug)]

@@ -75,15 +75,15 @@ pub(super) struct NodeLayout {
     pub(super) radius: Option<String>,
 }
 
-/// Returns the number of HTTP threads per node. The nodes share one machine, so a thread per processor for
-/// each would mostly cause context switches.
+/// Returns the number of HTTP threads per node. The processors are divided among the nodes, which share one machine,
+/// to avoid excessive context switching.
 fn threads_per_node(processors: usize, nodes: u16) -> usize {
     processors.div_ceil(usize::from(nodes.max(1)))
 }
 
 impl Directory {
-    /// Loads the directory's settings, or chooses them for a new directory. Nothing is written yet, so that a
-    /// failed start does not pin the settings of the next one.
+    /// Loads the directory's settings, or chooses them for a new directory. Nothing is written yet, so that the user
+    /// can retry with different settings if startup fails.
     pub(super) fn plan(path: &Path, options: Options) -> anyhow::Result<Self> {
         let path = std::path::absolute(path)?;
         let state_file = path.join("dev.json");
@@ -271,7 +271,7 @@ impl State {
         })
     }
 
-    /// Rejects options that conflict with the existing cluster, whose members have stored its size and ports.
+    /// Rejects options that conflict with the existing cluster. Its size and ports are persisted and cannot change.
     fn check(&self, path: &Path, options: &Options) -> anyhow::Result<()> {
         let differs = |options: Option<u16>, state: u16| options.is_some_and(|options| options != state);
         let path = path.display();

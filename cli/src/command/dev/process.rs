@@ -91,7 +91,7 @@ fn spawn(directory: &Directory, id: u16) -> anyhow::Result<Child> {
         // A separate process group keeps Ctrl-C from reaching the nodes; this process stops them itself.
         .process_group(0)
         .kill_on_drop(true);
-    // A variable meant for one server must not give all nodes the same address.
+    // Drop inherited configuration overrides, which could give every node the same address.
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("TESSERA_")
             && !INHERITED_VARIABLES.iter().any(|inherited| name == *inherited)

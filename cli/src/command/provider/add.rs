@@ -177,7 +177,7 @@ impl Add {
         // The default sender address is only a placeholder.
         let is_required = (field.presence == Presence::Required && !is_local(class))
             || (class == ProviderClass::SmtpEmail && field.role == Some(Role::Sender));
-        // REST providers have no default parameter names, so they get those of HTTP providers.
+        // REST providers have no default parameter names, so use the HTTP provider's defaults.
         let default = by_key(fields(ProviderClass::HttpSms), field.key).unwrap_or(field).default_value();
         let value = match self.flag(field) {
             Some((_, Some(given))) => given.clone(),

@@ -131,7 +131,7 @@ impl Add {
             ResolverType::Ad => {
                 ("ldapresolver", ResolverKind::Ldap, self.ldap_preset("sAMAccountName", "user", "objectGUID"))
             }
-            // Do not truncate user lists, as with LDAP resolvers.
+            // Match the LDAP presets, which do not truncate user lists.
             ResolverType::Sql => (
                 "sqlresolver",
                 ResolverKind::Sql,
@@ -186,7 +186,7 @@ impl Add {
         json!(mapping).to_string()
     }
 
-    /// Returns the name and value of the flag for a field, and the answer that its prompt suggests.
+    /// Returns a field's flag name, the flag's value and the default answer for its prompt.
     fn flag(&self, field: &Field, is_sql: bool) -> Option<(&'static str, Option<&String>, &'static str)> {
         Some(match (field.role, field.key) {
             (Some(Role::Server), _) => {
@@ -229,7 +229,7 @@ impl Add {
         Ok(all)
     }
 
-    /// Returns the key and value of the password. With `None`, the server keeps an existing resolver's password.
+    /// Returns the password parameter's key and value, or `None` to keep an existing resolver's password.
     fn password(
         &self,
         fields: &'static [Field],

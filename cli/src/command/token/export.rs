@@ -100,15 +100,14 @@ impl Export {
             page += 1;
         }
         match &self.realm {
-            // CSV is read by programs, so a missing realm is only a note, as with JSON.
+            // CSV is read by programs, so treat it like JSON: warn about a missing realm instead of failing.
             Some(name) if is_empty => realm::ensure_exists(client, Format::Json, name).await,
             _ => Ok(()),
         }
     }
 }
 
-/// Returns an attribute of the token's owner. `username` and `description` have their own fields in every
-/// row.
+/// Returns an attribute of the token's owner. `username` and `description` come from dedicated `TokenRow` fields.
 fn attribute(token: &TokenRow, field: &str) -> String {
     let name = format!("User.{field}");
     match (field, token.extra.get(&name)) {
@@ -167,7 +166,7 @@ pub(super) fn line(cells: &[String]) -> String {
 mod tests {
     use super::*;
 
-    /// RFC 4180 section 2.
+    /// Follows the quoting rules in RFC 4180 section 2.
     #[test]
     fn cells_are_quoted_only_when_needed() {
         let cells = ["a", "b c", "d,e", "f\"g", "h\ni", ""].map(str::to_owned);

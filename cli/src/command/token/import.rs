@@ -42,7 +42,7 @@ enum FileFormat {
     Feitian,
     /// PSKC, RFC 6030
     Pskc,
-    /// Day passwords: serial and secret, separated by a space
+    /// Daily password tokens: serial and secret, separated by a space
     Dpw,
     #[value(name = "dat", alias = "etoken", help = "eToken and SafeWord DAT")]
     Dat,
@@ -110,7 +110,7 @@ struct Progress {
     total: u64,
     done: u64,
     rows: Vec<ImportRow>,
-    /// In a dry run, the first tokens as the server parsed them.
+    /// A preview of the first few parsed tokens. Only set in a dry run.
     first: Vec<PreviewedToken>,
     stop_reason: Option<String>,
     is_retryable: bool,

@@ -139,7 +139,7 @@ impl TypeOptions {
 }
 
 impl Init {
-    /// Returns true if the type accepts any seed, but neither a seed nor an app's activation code was given.
+    /// Returns true if the token type supports a random seed and no seed or activation code was given.
     fn lacks_seed(&self) -> bool {
         const RANDOM_SEED_TYPES: [&str; 3] = ["hmac", "totp", "ocra2"];
         const SEED_PARAMETERS: [&str; 3] = ["otpkey", "genkey", "activationcode"];

@@ -141,11 +141,11 @@ impl Selection {
         print_changed(format, change.past_participle(), changed)
     }
 
-    /// Returns the user who loses all tokens through this command. Their sessions must end even if they have
-    /// no active token.
+    /// Returns the owner if this command revokes all of their tokens. The owner's sessions must then be ended, even
+    /// if none of the tokens is active.
     fn blocked_user(&self, change: Change) -> Option<UserRef> {
         let removes_access = matches!(change, Change::Disable | Change::Remove | Change::Unassign);
-        // `is_filter` is always true for `Unassign` here, so classify the selection as for `Remove`.
+        // Pass `Remove`, because `is_filter` would always return true for `Unassign` here.
         self.owner.user().filter(|_| {
             removes_access && !self.dry_run && self.serial.is_none() && !self.is_filter(Change::Remove)
         })

@@ -2,13 +2,13 @@
 
 use qrcode::{Color, EcLevel, QrCode};
 
-/// Light modules around the symbol, as required by ISO/IEC 18004.
+/// Width of the blank border around the QR code, in modules, as required by ISO/IEC 18004.
 const QUIET_ZONE: usize = 4;
 /// Black on white whatever the terminal's colours: many cameras cannot read a light symbol on a dark background.
 const BLACK_ON_WHITE: &str = "\u{1b}[30;107m";
 const RESET_COLORS: &str = "\u{1b}[0m";
 
-/// Renders the symbol with two modules stacked in each character. Returns `None` if it is wider than `width`.
+/// Renders the QR code with two rows of modules per line of text. Returns `None` if it is wider than `width`.
 pub(super) fn lines(text: &str, width: usize) -> Option<Vec<String>> {
     // The lowest error correction level gives the smallest symbol, and is enough on a screen.
     let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;

@@ -41,17 +41,16 @@ const BUSY_STATUSES: [u32; 4] = [0x05, BIND_FAILED, 0x14, 0x58];
 const BIND_FAILED: u32 = 0x0d;
 /// Delay before retrying a busy SMSC.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
-/// Minimum time before the deadline for another attempt.
+/// Another attempt is made only if at least this much time is left before the deadline.
 const ATTEMPT_TIME_MIN: Duration = Duration::from_secs(1);
 
 /// Maximum number of messages in flight. SMSCs allow ten or more.
 const WINDOW: usize = 10;
 /// Idle time after which a session is closed. Shorter than the time that other nodes wait for a session.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Lifetime of a busy session. The node then stays unbound for `COOLDOWN`, which exceeds the other nodes' retry delay.
+/// Maximum session lifetime. The node then stays disconnected for `COOLDOWN`, so that other nodes can connect.
 const SESSION_AGE_MAX: Duration = Duration::from_secs(3);
 const COOLDOWN: Duration = Duration::from_secs(1);
-/// Interval between idle checks.
 const TICK: Duration = Duration::from_millis(500);
 /// Timeout for reading or writing one PDU. A session also ends if a request times out after this much silence.
 const IO_TIMEOUT: Duration = Duration::from_secs(3);

@@ -11,7 +11,7 @@ use super::super::definition::{Definition, DefinitionError};
 use super::account_status;
 use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};
 
-/// Replaces an unlimited timeout, so that a dead directory cannot block a request forever.
+/// Used when the configured timeout is unlimited, so that a dead server cannot block a request forever.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
 /// The attribute that lists a user's groups, in Active Directory and with OpenLDAP's `memberof` overlay.
@@ -161,7 +161,7 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
     let user = strip_whitespace(definition.required("LDAPFILTER")?);
     let list = strip_whitespace(definition.required("LDAPSEARCHFILTER")?);
     if !user.contains(LOGIN_PLACEHOLDER) {
-        // Every login would find the same user.
+        // Without the placeholder, every login name would match the same user.
         let problem = format!("the login placeholder {LOGIN_PLACEHOLDER} is missing");
         return Err(DefinitionError::invalid("LDAPFILTER", problem));
     }

@@ -209,7 +209,7 @@ impl Connector {
 
     /// Returns the first successful attempt. If an address connects but then stalls, the next one is also tried.
     ///
-    /// That happens after half the time. If all fail, returns the most informative error: the first one from an
+    /// The next address is tried after half the timeout. If all fail, returns the first error from an
     /// address that responded, otherwise a connection error.
     async fn try_addresses<T, F>(
         &self,

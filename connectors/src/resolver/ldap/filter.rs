@@ -46,7 +46,7 @@ impl Filters {
         }
         let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let now = if self.active_directory {
-            // LinOTP adds 86,400 units of 100 ns, which is negligible; kept for equal results.
+            // LinOTP adds 86,400 units of 100 ns. The offset is negligible, but is kept so that results match.
             seconds.saturating_mul(10_000_000).saturating_add(AD_EPOCH).saturating_add(86_400)
         } else {
             seconds

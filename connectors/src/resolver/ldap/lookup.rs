@@ -13,9 +13,9 @@ use crate::resolver::hedge::hedged;
 /// Delay before a search on a recently used connection is repeated on a new one. Must leave enough time for the retry,
 /// which may reach a healthier server.
 const HEDGE_DELAY: Duration = Duration::from_millis(1800);
-/// The delay for a connection that may be stale.
+/// Used instead of `HEDGE_DELAY` if the connection has been idle and may be stale.
 const STALE_HEDGE_DELAY: Duration = Duration::from_millis(1200);
-/// A timeout counts against the server only if it had this much time, or the configured timeout if that is shorter.
+/// A timeout counts as a server failure only after waiting this long (or the configured timeout, if that is shorter).
 const PENALTY_THRESHOLD: Duration = Duration::from_millis(900);
 
 impl LdapResolver {

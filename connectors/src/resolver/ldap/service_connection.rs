@@ -38,7 +38,7 @@ const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 pub(super) enum TimeoutSource {
     /// The connection broke, or too little time was left.
     Neither,
-    /// The connection, or its address: the next connection uses another address, if there is one.
+    /// The connection or its IP address is at fault. The next connection uses another address, if there is one.
     Connection,
     /// The server timed out on a new connection despite having enough time.
     Server,

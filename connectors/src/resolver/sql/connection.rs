@@ -23,7 +23,7 @@ const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Connection options. Does not implement `Debug`, because the drivers' implementations print the password.
 pub(super) struct Options {
     driver: Driver,
-    /// Options without TLS, if TLS is only preferred.
+    /// Options for retrying without TLS. Set only if TLS is preferred but not required.
     plaintext_fallback: Option<Driver>,
     warned_about_fallback: AtomicBool,
 }
@@ -119,7 +119,7 @@ fn postgres(server: &Server, encryption: Encryption) -> PgConnectOptions {
         .application_name("tessera")
         // PgBouncer refuses this setting, and all values are read as text.
         .extra_float_digits(None)
-        // See [`pooled_rows`].
+        // Cached statements do not work behind PgBouncer, which may switch server connections.
         .statement_cache_capacity(0)
         .ssl_mode(match encryption {
             Encryption::Off => PgSslMode::Disable,

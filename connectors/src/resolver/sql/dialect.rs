@@ -37,7 +37,7 @@ impl Dialect {
         Column { name: self.quoted(name), kind: kind.trim_end_matches(" UNSIGNED").to_owned() }
     }
 
-    /// Returns the placeholder for the value with this number, counted from 1.
+    /// Returns the SQL placeholder for the bind parameter at this 1-based position.
     pub(super) fn placeholder(self, number: usize) -> String {
         match self {
             Self::Postgres => format!("${number}"),

@@ -32,7 +32,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
 ///
 /// A virtual IP may have moved to another server, or a firewall may have dropped the connection.
 const HEDGE_DELAY: Duration = Duration::from_millis(1200);
-/// Minimum time left for the query, unless the lookup was queued.
+/// The time that is always left for the query after connecting, unless the lookup had to wait in the queue.
 const QUERY_TIME_MIN: Duration = LOOKUP_TIMEOUT.saturating_sub(CONNECT_TIMEOUT);
 /// Connect timeout when retrying a server that failed earlier.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
@@ -219,7 +219,7 @@ impl Database {
         session
     }
 
-    /// Connects in its own task: drivers panic on some replies that do not come from a database.
+    /// Connects in a separate task, because the drivers can panic if the peer is not a database server.
     async fn connect_in_task(self: &Arc<Self>) -> Result<Session, DatabaseError> {
         let database = Arc::clone(self);
         tokio::spawn(async move { database.connect().await }).await.map_err(|_| self.aborted_error())?

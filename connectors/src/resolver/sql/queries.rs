@@ -38,7 +38,7 @@ pub(super) struct Table {
     user_id: Column,
     username: Column,
     password: Option<Column>,
-    /// Fields whose columns do not exist; empty if there are none.
+    /// Lists the mapped fields whose columns do not exist. Empty if all columns exist.
     pub(super) missing: String,
 }
 
@@ -103,7 +103,7 @@ impl Table {
         let (Some(user_id), Some(username)) = (user_id, username) else { return Err(missing) };
         let condition = match config.condition.as_str() {
             "" => "1 = 1".to_owned(),
-            // On its own line, because it may end in a comment.
+            // The newline stops a trailing SQL comment in the condition from hiding the closing parenthesis.
             condition => format!("({condition}\n)"),
         };
         let source = format!("{} WHERE {condition}", quoted(config));

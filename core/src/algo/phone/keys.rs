@@ -8,11 +8,11 @@ use zeroize::Zeroizing;
 
 use super::PhoneError;
 
-/// The key pair of a partition. Every phone remembers the public key, so it must never change.
+/// One of the server's key pairs, identified by a partition number. Phones store the public key, so it must not change.
 pub struct ServerKey {
     pair: Ed25519KeyPair,
     public: [u8; 32],
-    /// For X25519: the first half of the seed's hash, clamped when used (RFC 8032 section 5.1.5).
+    /// The X25519 private key: the first half of the seed's hash, clamped on use (RFC 8032 section 5.1.5).
     agreement: Zeroizing<[u8; 32]>,
 }
 

@@ -2,7 +2,7 @@
 //!
 //! A key has the form `tsk.<name>.<secret>`. It is shown once, and only a hash of the secret is stored. A key is
 //! limited by its scopes and by policies, which treat it as an administrator with the key's name. Creating keys
-//! requires an administrator session, so a key cannot create its own successor.
+//! requires an administrator session, so an API key cannot be used to create more keys.
 
 use crate::facts::{API_KEYS, Administrator};
 use std::sync::Arc;

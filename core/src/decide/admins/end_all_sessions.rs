@@ -29,12 +29,12 @@ fn owner_key(owner: &Owner) -> Key {
     Key::SignedOut(owner.key_text())
 }
 
-/// Cannot collide with an owner key, which always contains a space.
+/// Returns the key of a resolver's sign-out record. It cannot collide with an owner key, which always contains a space.
 fn resolver_key(resolver: &ResolverSpec) -> Key {
     Key::SignedOut(resolver.as_str().into())
 }
 
-/// Cannot collide with an owner key, because no resolver spec is `session`.
+/// Returns the key of a session's exemption record. It cannot collide with an owner key: no resolver spec is `session`.
 fn exemption_key(session: &AdminSession) -> Key {
     Key::SignedOut(format!("session {}", session.id).into())
 }
@@ -89,7 +89,7 @@ pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
         true => owners.iter().any(|owner| owner.resolver == session.owner.resolver),
         false => users.contains(&session.owner),
     };
-    // A session that was ended while this request was under way must not revive itself.
+    // Do not exempt the caller's session if it was signed out while this request was in progress.
     let survivor = (cx.facts.caller.session.as_ref())
         .filter(is_affected)
         .filter(|session| !has_ended(&mut |key| cx.view.get(key), session));

@@ -244,13 +244,13 @@ pub enum AdminStatus {
 impl Request for RevalidateAdmin {
     type Reply = AdminStatus;
     const AUDITED: bool = false;
-    // This request writes nothing, so a read barrier replaces the commit.
+    // This request commits nothing, so it needs a read barrier to see the latest state.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<AdminStatus, Stop> {
         let Administrator { login, resolver, .. } = &self.0;
         let entry = match user_by_login(cx, resolver, login) {
-            // If the login has become ambiguous, neither user could log in.
+            // An ambiguous login name counts as a deleted account, because none of its users can log in.
             Ok(UserLookup::Absent) | Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => {
                 return Ok(AdminStatus::Gone);
             }

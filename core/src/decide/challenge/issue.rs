@@ -118,8 +118,8 @@ fn challenge(
 
 /// Reuses the open challenge during the token's resend cooldown, instead of sending another message.
 ///
-/// The request gets a copy under its own id, because the other login's id would also let it claim a push confirmation
-/// meant for that login. The copy keeps the original's timestamps.
+/// The request gets a copy with a new id and the original timestamps. Sharing the original id would let it claim a
+/// push confirmation meant for the other login.
 fn reuse_open_challenge(
     cx: &mut Context<'_>,
     target: &TokenToChallenge,

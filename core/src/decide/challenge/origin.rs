@@ -17,7 +17,7 @@ use crate::record::{
 use crate::token::forward;
 use crate::user::{RealmName, Serial, TransactionId};
 
-/// How long an origin outlives its challenges, so that no challenge is ever left unbound.
+/// How long an origin record is kept after its challenges expire, so that it is never removed before them.
 const MARGIN_SECONDS: u64 = 60;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub(crate) enum Responder {
     /// The client that the user is logging in through.
     #[default]
     Client,
-    /// A push app. It answers at its own endpoint, wherever the login came from, and the login collects the result.
+    /// A push app. It always answers at the push endpoint, and the client that started the login polls for the result.
     Phone,
     /// `validate/check_t`, which is also the endpoint of QR and OCRA apps.
     ClientOrApp,

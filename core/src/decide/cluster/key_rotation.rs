@@ -164,8 +164,8 @@ fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> 
     found
 }
 
-/// Returns, in order, up to `limit` keys after `after` whose records have a secret not encrypted with `current`. This
-/// is a full scan if there are none.
+/// Returns the keys of up to `limit` records that hold a secret not encrypted with `current`, in order, starting after
+/// `after`. Scans all remaining records if none match.
 #[must_use]
 pub fn stale_records(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: usize) -> Vec<Key> {
     let mut found = Vec::new();

@@ -178,7 +178,7 @@ impl Request for InviteNode {
 }
 
 impl NodesV1 {
-    /// Retires ids whose token has expired, and those invited to replace the same member.
+    /// Retires the node IDs of expired invitations, and of earlier invitations to replace the same member.
     fn retire_stale_invitations(&mut self, now: UnixMillis, replaces: Option<u64>) {
         for entry in self.nodes.values_mut() {
             if let NodeEntry::Invited(invitation) = entry

@@ -21,7 +21,7 @@ use crate::user::Serial;
 pub struct Restore {
     /// Describes the backup in the audit log.
     pub origin: String,
-    /// How many OTPs of each token to skip, along with all time steps up to now; `None` leaves all counters alone.
+    /// Number of OTPs to skip per token. If set, past time steps are also invalidated. `None` changes no counters.
     pub advance: Option<u64>,
 }
 

@@ -1,4 +1,4 @@
-//! `system/setupSecurityModule`. The only module, encryption under the cluster key, is ready as soon as a node runs.
+//! `system/setupSecurityModule`. There is only one security module. It uses the cluster key and needs no unlocking.
 
 use super::bootstrap::check_key;
 use crate::context::{Context, Request};

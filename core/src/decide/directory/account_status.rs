@@ -21,7 +21,7 @@ pub(crate) enum BlockReason {
     Expired,
     /// The directory no longer has the account.
     Deleted,
-    /// The directory did not answer, so the account may be disabled.
+    /// The account status is unknown because the directory did not respond.
     Unverified,
 }
 
@@ -68,7 +68,7 @@ impl BlockReason {
         Ok(match lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)) {
             UserLookup::Entry(entry) => {
                 let block_reason = Self::from_entry(cx, &entry);
-                // `tessera why` finds the last login by the user's name.
+                // Record the user name in the audit row, because `tessera why` searches by it.
                 if block_reason.is_some() && cx.audit.user.is_empty() {
                     cx.audit.user = entry.login.as_str().into();
                 }

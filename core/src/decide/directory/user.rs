@@ -22,7 +22,7 @@ pub use super::{UserLookup, search_users, user_by_id, user_by_login};
 /// The raw parameters that identify a user. Empty strings count as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserParams {
-    /// `user`: a login, possibly with its realm.
+    /// `user`: a login name, optionally qualified with a realm.
     pub user: String,
     pub realm: Option<String>,
     /// `resConf`: a resolver name, possibly followed by its specification in brackets.
@@ -121,7 +121,7 @@ impl UserParams {
     }
 }
 
-/// Splits at the last `@` into login and realm, else at the first backslash into realm and login.
+/// Parses `login@realm` (splitting at the last `@`) or, failing that, `realm\login` (at the first backslash).
 #[must_use]
 pub fn split_login(text: &str) -> (&str, Option<&str>) {
     if let Some((login, realm)) = text.rsplit_once('@') {

@@ -254,7 +254,7 @@ impl<'a> TokenChecker<'a> {
         Ok(if requests_challenge { CheckResult::Challenged(None) } else { result })
     }
 
-    /// Returns true if the token should be challenged. For a forward token, its own type and its target's both count.
+    /// Returns true if the token should be challenged. For a forward token, the target's type is also considered.
     fn should_challenge(&self, subject: &CandidateToken<'_>) -> bool {
         [subject.token, subject.otp_token()]
             .iter()
@@ -460,7 +460,7 @@ impl<'a> TokenChecker<'a> {
             token: subject.otp_token(),
             usage: target.map_or(&subject.usage, |target| &target.usage),
             otp: otp.expose(),
-            // Only upstream servers use this. They have their own users, so they get the login name as submitted.
+            // Only upstream servers use this. They resolve users themselves, so send the login name as submitted.
             login: self.login.auth.user.map(|user| (user.submitted_login.as_str(), user.realm.as_str())),
             challenge,
             answer: None,

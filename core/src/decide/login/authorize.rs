@@ -98,8 +98,8 @@ impl LoginUser {
         }
     }
 
-    /// Finds the user of a request, in the realm that `setrealm` names. `setrealm` is applied only once, and never to
-    /// administrators.
+    /// Looks up the request's user, switching realms if a `setrealm` policy applies. The realm is switched at most
+    /// once, and never for administrators.
     pub(crate) fn find(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
         let login_user = Self { resolution: identify(cx, params)?, ..Self::anonymous(cx) };
         let login = match &login_user.resolution {
@@ -192,7 +192,7 @@ fn challenged_realm(
         // Let the resolver match the name, since it may accept several spellings.
         let is_owner = match user_by_login(cx, &owner.resolver, login)? {
             UserLookup::Entry(entry) => entry.user_id == owner.user_id,
-            // Fail in this realm, so that the failure does not count against a user of the same name in another.
+            // Stay in this realm, so that the failure is not charged to a user with the same name in another realm.
             UserLookup::Unavailable => true,
             UserLookup::Absent => false,
         };

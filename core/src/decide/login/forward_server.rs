@@ -60,7 +60,7 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
         return Ok(Some(Verdict::default()));
     }
     let login = ForwardedLogin {
-        // The other server has its own users, so it gets the login name as submitted.
+        // The upstream server resolves users itself, so send the login name as submitted.
         user: user.submitted_login.clone(),
         pass: pass.clone(),
         transaction: check.transaction_id.clone(),

@@ -194,7 +194,7 @@ impl ReplyExtras {
     }
 }
 
-/// Returns `None` for a seed. Replies that contain one are not stored, so a retry gets a new seed.
+/// Encodes an attribute for storage. Returns `None` for a token seed: such replies are never cached.
 fn encode_attribute((name, attribute): &(String, Attribute)) -> Option<(Box<str>, ChallengeAttributeV1)> {
     let attribute = match attribute {
         Attribute::Text(text) => ChallengeAttributeV1::Text(text.as_str().into()),

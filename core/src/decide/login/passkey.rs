@@ -63,7 +63,7 @@ impl Request for BeginPasskey {
     }
 }
 
-/// A challenge that is not stored.
+/// A stateless passkey challenge, authenticated by a MAC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Ticket {
     random: [u8; 16],
@@ -117,7 +117,7 @@ pub struct CheckPasskey {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PasskeyVerdict {
     pub verdict: Verdict,
-    /// The authenticated user and token, which the client does not know yet.
+    /// The user and token that the passkey identified.
     pub user: Option<PasskeyUser>,
 }
 
@@ -147,7 +147,7 @@ impl CheckPasskey {
             return Ok(PasskeyVerdict::default());
         };
         let Some((user, serial)) = self.find_owner(cx)? else { return Ok(PasskeyVerdict::default()) };
-        // A client that sends no realm reads it from the reply. One that sends a realm assumes the user belongs to it.
+        // If the client specified a realm, the user must belong to it. Otherwise the owner's realm is used.
         let realm = Some(self.user.realm().unwrap_or(user.realm.as_str()).to_owned());
         let owner = UserParams { user: user.login, realm, ..self.user.clone() };
         let login_user = LoginUser::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
@@ -205,7 +205,7 @@ impl CheckPasskey {
             challenge,
             PASSWORDLESS_VERIFICATION.to_owned(),
         ) {
-            // No signature was checked yet, so the reason is only for the audit log.
+            // The caller is not authenticated yet, so write the reason to the audit log instead of returning it.
             Err(Stop::Refuse(refusal)) => {
                 cx.note(&refusal.to_string());
                 return Ok(Verdict::default());

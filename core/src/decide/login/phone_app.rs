@@ -158,7 +158,7 @@ pub struct Poll {
 
 const NOT_VERIFIED: &str = "Could not verify signature!";
 
-/// Returns the token if its phone signed `text`.
+/// Verifies that `text` was signed by the phone paired with the token, and returns the token.
 fn verify_signature(
     cx: &mut Context<'_>,
     serial: &str,

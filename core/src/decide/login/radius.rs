@@ -38,7 +38,7 @@ pub struct RadiusLogin {
     pub state: Option<String>,
     /// Calling-Station-Id.
     pub station: Option<String>,
-    /// Identical across retransmissions of a request.
+    /// Deduplication key, which is the same for all retransmissions of a request.
     pub idempotency_key: Option<String>,
 }
 

@@ -28,7 +28,7 @@ pub(crate) enum TokenOwnership {
     #[default]
     NoTokens,
     OtherRealms,
-    /// A resolver is unavailable, or a user of the same name in the realm has a token. Nothing is waived.
+    /// A resolver is unavailable, or another user with this name in the realm has a token. MFA stays required.
     Unknown,
     /// At least one token is in this realm, or in a realm where its owner cannot log in. Moving a token must never
     /// waive the second factor.
@@ -90,7 +90,7 @@ impl Enrollment {
     /// Returns the tokens that can prove the person's identity: those in this realm, or else those in the realm of the
     /// oldest token.
     ///
-    /// A newer token may have been issued on the password alone, under a policy that names its realm.
+    /// Newer tokens are not trusted, because their realm's policy may allow enrollment with only a password.
     pub(crate) fn trusted_tokens(&self) -> Vec<Serial> {
         let oldest = self.in_other_realms.iter().min_by_key(|(_, token)| token.created_at);
         let Some((_, oldest)) = oldest.filter(|_| self.completed == TokenOwnership::OtherRealms) else {
@@ -180,8 +180,8 @@ impl Enrollment {
     }
 }
 
-/// Returns true if the user's id owns tokens in another resolver and may be the same person there. That resolver is
-/// queried only if there are such tokens, so an unrelated outage blocks no login.
+/// Returns true if an account in another resolver has tokens and may belong to the same person. That resolver is
+/// queried only if such tokens exist, so that an unrelated outage does not block the login.
 fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
     if is_local_admins(&other.resolver)
         || is_local_admins(&user.owner.resolver)
@@ -192,7 +192,7 @@ fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Re
     if other.user_id.as_str().len() >= UNIQUE_ID_LENGTH {
         return Ok(true);
     }
-    // The outage of a resolver outside the realm says nothing about this realm.
+    // Restore this flag afterwards, because the resolver being queried is not part of this realm.
     let was_unavailable = cx.resolver_unavailable;
     let found = user_by_id(cx, other)?;
     cx.resolver_unavailable = was_unavailable;

@@ -47,9 +47,9 @@ pub struct CheckTransaction {
 /// The reply to [`CheckTransaction`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TransactionVerdict {
-    /// No challenge has this id. Holds the details that policies allow.
+    /// No challenge has this id. Holds any failure details that the client is allowed to see.
     Unknown(Option<LoginDetail>),
-    /// The challenges belong to tokens of other types. Holds the details that policies allow.
+    /// The challenges belong to tokens of other types. Holds any failure details that the client is allowed to see.
     OtherType(Option<LoginDetail>),
     Checked {
         verdict: Box<Verdict>,
@@ -171,7 +171,7 @@ pub struct ChallengeStatus {
 pub struct TransactionStatus {
     /// The challenges visible to the caller. If there are none, the result is false.
     pub challenges: Vec<ChallengeStatus>,
-    /// The details that policies allow. Set only if a challenge was answered correctly or none is visible.
+    /// Login details, if enabled by policy. Set only after a correct answer or if `challenges` is empty.
     pub detail: Option<LoginDetail>,
 }
 
@@ -314,7 +314,7 @@ impl Request for CheckYubikey {
     }
 }
 
-/// Returns the serials an OTP may belong to. The prefix before the last 32 characters is the number in modhex.
+/// Returns the possible serials for a Yubikey OTP. All but its last 32 characters encode the serial number in modhex.
 fn candidate_serials(submitted: &str) -> Vec<Serial> {
     let submitted = submitted.to_ascii_lowercase();
     let prefix =

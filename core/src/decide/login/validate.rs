@@ -88,7 +88,7 @@ pub struct UsedToken {
 }
 
 impl UsedToken {
-    /// Creates the value and records the token in the audit row.
+    /// Creates a `UsedToken` and records its serial and type in the audit row.
     pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType) -> Self {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token_type.stored_name().into();
@@ -130,8 +130,8 @@ impl Verdict {
         self.tap_challenge().zip(self.wait)
     }
 
-    /// Returns a push challenge that only needs a tap. A user who must match a letter or type a code needs the reply
-    /// immediately.
+    /// Returns a push challenge that the user can approve with a single tap. Other kinds cannot be awaited, because the
+    /// user must first see the letter or prompt in the reply.
     fn tap_challenge(&self) -> Option<&ChallengedToken> {
         let is_tap = |token: &&ChallengedToken| {
             token.effective_type() == Some(TokenType::Push)
@@ -401,8 +401,8 @@ impl CheckSerial {
             Some(serial) => find_by_serial(cx, serial),
             None => only_token(cx, resolution)?.into_iter().collect(),
         };
-        // A client that names a user assumes that a success applies to that user.
-        // A user who cannot be resolved owns no token.
+        // If the request names a user, the token must belong to that user, because the client will log them in.
+        // An unknown user fails this check.
         if *resolution != UserResolution::NoUser {
             let belongs_to_user = |owner: &Owner| matches!(resolution, UserResolution::Known(user) if user.matches_owner(owner));
             serials.retain(|serial| {
@@ -427,7 +427,7 @@ impl CheckSerial {
     }
 }
 
-/// Checks a login against tokens, unless the input has encoding errors. These are tolerated if the PIN is ignored.
+/// Checks a login against the tokens. Input with encoding errors is rejected, unless the policy ignores the PIN.
 pub(crate) fn check_unless_garbled(
     cx: &mut Context<'_>,
     login: LoginInput<'_>,
@@ -459,8 +459,8 @@ fn only_token(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Optio
     Ok(None)
 }
 
-/// Handles an unknown user. A request that excludes some of the realm's resolvers does not prove that the user does not
-/// exist.
+/// Handles a user who was not found. `PassOnUserNotFound` does not apply if the request excluded some of the realm's
+/// resolvers, since the user may exist in one of those.
 fn handle_unknown_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Verdict {
     let is_administrator = user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM);
     let is_certain = !cx.resolver_unavailable && params.resolver().is_none();

@@ -65,7 +65,7 @@ pub(crate) fn check(
     Ok(verdict)
 }
 
-/// Strips the PIN, which users type out of habit and LinOTP's frontend sends.
+/// Strips the PIN from the input. It is not required here, but users and LinOTP's frontend often include it.
 fn strip_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, submitted: &SecretText) -> SecretText {
     let (token, prepends) = (effective_token(cx, token), cx.view.configuration().settings.prepends_pin());
     let split = token.token_type.rules().split(&token, OtpPinMode::IgnorePin, prepends, submitted.expose());

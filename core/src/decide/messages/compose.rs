@@ -116,8 +116,8 @@ pub fn providers(
     Ok(known)
 }
 
-/// Returns the destination number or address: the resolver's if a policy selects it and it is set, otherwise the
-/// token's. Fails if there is neither.
+/// Returns the phone number or email address to send to. Uses the one in the resolver if a policy says so and it
+/// exists, otherwise the one stored in the token. Fails if there is neither.
 pub fn address(
     cx: &mut Context<'_>,
     channel: Channel,

@@ -22,7 +22,7 @@ pub(crate) enum TokenEvent {
     PinChanged,
 }
 
-/// Notifies a user of a token change, if a provider and an address are available. The change applies either way.
+/// Emails a user about a token change. Does nothing if there is no provider or address.
 ///
 /// The message contains no text controlled by the person who made the change.
 pub(crate) fn notify_owner(

@@ -257,7 +257,7 @@ impl Request for ClaimMessage {
         let plaintext = cx.facts.keyring.open(Purpose::Message, self.id.as_str(), &message.content)?;
         let content: Option<Content> = serde_json::from_slice(&plaintext).ok();
         let content = content.filter(|content| {
-            // A notice may be about a token that was deleted.
+            // Notifications are sent even if their token has been deleted.
             let is_notice = matches!(content.wording, MessageBody::Notice(_));
             cx.facts.now < message.expires_at
                 && (is_notice || cx.view.token(&content.serial.as_str().into()).is_some())

@@ -187,7 +187,7 @@ impl Request for ReportedStatuses {
     }
 }
 
-/// Watermarks up to which report rows count as deleted.
+/// The highest deleted report row numbers. Rows at or below them are hidden.
 pub type DeletionWatermarks = Arc<ReportFloorsV1>;
 
 /// Authorizes a read of the reports and returns the visible realms. The node reads the rows itself.
@@ -227,7 +227,7 @@ pub struct DeleteReports {
     pub action: &'static Action<bool>,
     /// Parameter `realms`.
     pub realms: String,
-    /// Row numbers to delete, by realm and status, without gaps. Realms that the caller cannot access are skipped.
+    /// Consecutive report rows to delete, by realm and status. Realms that the caller cannot access are skipped.
     pub rows: BTreeMap<(RealmName, Box<str>), Vec<u64>>,
 }
 

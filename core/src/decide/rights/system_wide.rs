@@ -20,7 +20,7 @@ pub enum Right {
 }
 
 impl Right {
-    /// Returns true if this is consistent with the system permission that a request declares.
+    /// Returns true if this route permission is consistent with the system permission that the request needs.
     #[must_use]
     pub fn covers(self, needed: SystemRight) -> bool {
         match self {

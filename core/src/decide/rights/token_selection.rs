@@ -20,7 +20,7 @@ const BATCH_SIZE: usize = 4000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {
-    /// `serial`, possibly with `*`; empty counts as absent.
+    /// The `serial` parameter, which may contain `*` wildcards. An empty string is treated as absent.
     pub serial: Option<String>,
     pub user: UserParams,
     /// Restricts wildcard matches to this range.

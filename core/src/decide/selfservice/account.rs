@@ -240,7 +240,7 @@ fn to_own_tokens(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> V
     for (serial, token) in tokens {
         let Some(mut row) = row_without_owner(cx, &serial) else { continue };
         row.info.0.retain(|key, _| !HIDDEN_INFO_PREFIXES.iter().any(|prefix| key.starts_with(prefix)));
-        // Hide the resolver's file or server, which administrators see in this field.
+        // This field contains the resolver's file path or server, which only administrators may see.
         row.resolver_id =
             token.owner.as_ref().map(|owner| owner.resolver.resolver().to_string()).unwrap_or_default();
         let rules = token.token_type.rules();

@@ -23,7 +23,7 @@ use crate::record::{SessionStage, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::user::Serial;
 
-/// Changes one of the user's tokens. Replies false only if a resync did not find the two codes.
+/// Changes one of the user's tokens. The reply is false only if a resync fails to match the two codes.
 #[derive(Clone, Debug)]
 pub struct ChangeToken {
     /// Not needed for changes that apply to all tokens.
@@ -135,7 +135,7 @@ impl ChangeToken {
                 clear_failures(cx, serial);
             }
             Change::Pin(pin) => set_pin(cx, session, serial, require_param(pin.as_ref(), "userpin")?)?,
-            // This token's PIN is a complete credential, so it must not be set to the PIN that accompanies OTPs.
+            // Skip tokens whose PIN alone is enough to log in. They must not share a PIN with the OTP tokens.
             Change::AllPins(_) if token.token_type.rules().profile().always_checks_pin => return Ok(false),
             Change::AllPins(pin) => set_pin(cx, session, serial, pin)?,
             Change::DevicePin(_) if token.token_type != TokenType::Motp => {

@@ -109,8 +109,7 @@ impl SelfServiceAction for FollowLink {
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {
         let pending_token = session.tokens(cx)?.pop().filter(|_| session.kind == SessionKind::Link);
         let (serial, token) = pending_token.ok_or(Refusal::NoSession)?;
-        // A link sent during login required only the password, which is no longer enough once the user has a second
-        // factor.
+        // This link was obtained with only a password, so reject it if the user has since enrolled a second factor.
         if EnrollmentOrigin::Login.is_origin_of(&token) && !may_finish(cx, &session.user)? {
             return Err(Refusal::NoSession.into());
         }
@@ -162,7 +161,7 @@ fn enroll(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<Enro
     if let Some(pin) = &params.pin {
         set_pin(cx, session, &enrolled.serial, pin)?;
     }
-    // For other tokens, the owner is notified when enrollment completes.
+    // Notify the owner now only if the token is ready to use. Otherwise that happens when enrollment completes.
     let is_complete =
         |token: Arc<TokenV1>| !is_unverified(&token.info) && token.token_type != TokenType::Fido2;
     if cx.view.token(&enrolled.serial).is_some_and(is_complete) {
@@ -221,8 +220,7 @@ fn begin(
     Ok(enrolled)
 }
 
-/// Checks permissions and keeps only the parameters a user may set. Owner, realms, scope and state are never among
-/// them.
+/// Checks permissions and drops the parameters that users may not set, such as owner, realms, scope and state.
 fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<Init, Stop> {
     required(params.token_type.as_deref(), "type")?;
     let (token_type, params) = (params.requested_type()?, params.clone());
@@ -262,7 +260,7 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
             );
             return Err(Refusal::NotAllowed(text).into());
         }
-        // Anyone who knew the seed could compute the codes without the phone.
+        // Ignore a user-supplied seed, since anyone who knows it can compute the codes without the phone.
         init.seed = SeedSource::default();
     }
     apply_otp_policies(cx, session.policy_subject(), token_type, &mut init)?;

@@ -22,7 +22,7 @@ use crate::record::{Key, Record, SessionStage, SessionV1, TokenV1};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
-/// How long after verifying a second factor the user needs no step-up, unless a policy overrides it.
+/// Default time after verifying a second factor during which step-up authentication is not required.
 const FRESH_SECONDS: u64 = 300;
 
 #[derive(Clone, Debug)]
@@ -208,7 +208,7 @@ impl Session {
         select_token(cx, tokens, serial)
     }
 
-    /// Records a verified second factor. This ends a session created from a link.
+    /// Records that a second factor was verified. A session opened from an enrollment link ends at this point.
     pub(super) fn confirm(&mut self, cx: &mut Context<'_>) {
         (self.record.confirmed_at, self.record.pending_challenge) = (Some(cx.facts.now), None);
         if self.record.stage == SessionStage::Invited {
@@ -273,7 +273,7 @@ pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool,
 
 /// Returns the fully enrolled tokens that can serve as a second factor at this stage, oldest first.
 ///
-/// A token from another realm is accepted for sign-in only where users without a token could also sign in.
+/// Tokens from other realms are accepted for sign-in only if this realm also lets users sign in without a token.
 pub(super) fn second_factors(
     cx: &mut Context<'_>,
     user: &KnownUser,

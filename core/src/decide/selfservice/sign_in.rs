@@ -81,8 +81,8 @@ enum AuthLevel {
     SecondFactor,
 }
 
-/// Excludes administrators from self-service, so that a wildcard-realm policy cannot let a password replace their
-/// second factor.
+/// Returns false for administrators, who are excluded from self-service. Otherwise a policy for all realms could let
+/// them replace their second factor using only their password.
 fn is_regular_user(user: &KnownUser) -> bool {
     !user.is_administrator()
 }

@@ -124,7 +124,7 @@ impl SelfServiceAction for VerifyFactor {
             VerifyStep::Challenge => None,
             VerifyStep::Answer(_) if self.purpose != VerifyPurpose::SignIn => self.transaction.clone(),
             VerifyStep::Answer(_) if !is_userservice_login && self.transaction.is_none() => None,
-            // Use only this session's transaction. Any other was confirmed for a different login.
+            // Accept only this session's transaction, because any other belongs to a different login.
             VerifyStep::Answer(_) | VerifyStep::Collect => session_transaction,
         };
         let transaction = transaction.as_deref();

@@ -65,8 +65,8 @@ impl Quota {
         Ok(())
     }
 
-    /// Records an answered challenge. Only one message is refunded; otherwise one code sent to an attacker's own number
-    /// would pay for many to other numbers.
+    /// Records an answered challenge and refunds one message. Resetting the whole quota would let an attacker answer
+    /// one code on their own phone and then send many more to other numbers.
     pub(crate) fn record_answer(self, cx: &mut Context<'_>) {
         self.change(cx, |quota| {
             quota.prompts.clear();
@@ -74,7 +74,7 @@ impl Quota {
         });
     }
 
-    /// Refunds an item that could not be delivered.
+    /// Refunds the quota used by a message or push prompt that could not be delivered.
     pub(crate) fn refund(self, cx: &mut Context<'_>, kind: QuotaKind) {
         self.change(cx, |quota| {
             match kind {

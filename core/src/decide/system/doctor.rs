@@ -23,7 +23,7 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 
-/// `system/doctor`: audits a request for the findings. The checks are not audited, because they run for every page.
+/// `system/doctor`: records that the findings were viewed. The checks run on every page load and are not audited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ViewFindings;
 
@@ -66,7 +66,7 @@ fn permissive_settings(Configuration { settings, .. }: &Configuration) -> Vec<Fi
     unknown.into_iter().chain(without_token).collect()
 }
 
-/// Skips TLS clients, because TLS authenticates every packet anyway.
+/// Reports RADIUS clients that may send unsigned requests. TLS clients are exempt, since TLS authenticates packets.
 fn unsigned_radius_clients(configuration: &Configuration) -> impl Iterator<Item = Finding> {
     let clients = configuration.radius_clients.iter();
     clients

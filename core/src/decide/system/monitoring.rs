@@ -24,13 +24,13 @@ use crate::user::{Owner, RealmName};
 pub struct CountTokens {
     /// Parameter `realms`.
     pub realms: String,
-    /// Parameter `status`: states separated by commas; all tokens and all users are always counted.
+    /// The `status` parameter: a comma-separated list of states. Token and user totals are always included.
     pub status: String,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TokenStats {
-    /// All realms together; a token in several of them counts once.
+    /// Totals across all realms. A token in several realms is counted once.
     pub summary: Counts,
     pub realms: Vec<(RealmName, Counts)>,
 }
@@ -123,7 +123,7 @@ impl Request for CountConfig {
     }
 }
 
-/// `monitoring/storageEncryption`: whether secrets are sealed when they are stored.
+/// `monitoring/storageEncryption`: checks that secrets are encrypted at rest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckEncryption;
 

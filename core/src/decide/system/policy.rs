@@ -56,7 +56,7 @@ pub struct SetPolicy {
 /// `system/delPolicy`: deletes policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DelPolicy {
-    /// `name`: names, separated by commas.
+    /// `name`: a comma-separated list of policy names.
     pub name: Option<String>,
     /// Skips the lockout check.
     pub enforce: bool,

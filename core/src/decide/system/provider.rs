@@ -34,7 +34,7 @@ pub struct ProviderParams {
     /// `type`.
     pub channel: Option<String>,
     pub name: Option<String>,
-    /// `managed`: the password that protects a definition.
+    /// `managed`: the password required to change a managed provider.
     pub managed: Option<SecretText>,
 }
 
@@ -45,7 +45,7 @@ pub struct SetProvider {
     pub params: ProviderParams,
     /// `class`: which kind of provider it is.
     pub class: Option<String>,
-    /// `timeout` in seconds, or two numbers for connection and reply.
+    /// `timeout` in seconds: either one value, or separate connect and response timeouts.
     pub timeout: Option<String>,
     /// A JSON object. Masked passwords keep their stored values.
     pub config: Option<SecretText>,
@@ -53,7 +53,7 @@ pub struct SetProvider {
     pub default: bool,
 }
 
-/// `system/getProvider`: the providers of a type, or one of them.
+/// `system/getProvider`: lists the providers of a type, optionally filtered by name.
 #[derive(Clone, Debug, Default)]
 pub struct GetProvider(pub ProviderParams);
 
@@ -66,7 +66,7 @@ pub struct ProviderView {
     pub is_default: bool,
 }
 
-/// `system/delProvider`: deletes a provider that nothing refers to.
+/// `system/delProvider`: deletes a provider, unless it is in use.
 #[derive(Clone, Debug, Default)]
 pub struct DelProvider(pub ProviderParams);
 

@@ -16,12 +16,12 @@ use crate::record::{Key, RadiusClientV1, RadiusCredential, Record};
 use crate::secret::{Purpose, SecretText};
 use crate::user::{RadiusClientName, RealmName, TransactionId};
 
-/// Limited because each packet is matched against every network of every client.
+/// Maximum number of RADIUS clients. This bounds the cost of matching each packet against every client's networks.
 const CLIENTS_MAX: usize = 1000;
 const NETWORKS_MAX: usize = 32;
 const NAME_MAX: usize = 64;
 const HOST_NAME_MAX: usize = 253;
-/// One captured packet allows offline guessing of the secret. RFC 2865 section 3 recommends 16 bytes.
+/// Allowed secret length. Short secrets can be cracked from one packet, so RFC 2865 section 3 recommends 16 bytes.
 const SECRET_BYTES: std::ops::RangeInclusive<usize> = 16..=128;
 /// Length of a generated secret. Some devices accept at most 31 characters.
 const GENERATED_SECRET_LENGTH: u32 = 28;
@@ -93,7 +93,7 @@ impl Request for SetRadiusClient {
 }
 
 impl SetRadiusClient {
-    /// Checks that the name may be written and returns the existing client, if any.
+    /// Checks that a client with this name may be created or updated, and returns the existing client, if any.
     fn existing(
         &self,
         cx: &mut Context<'_>,

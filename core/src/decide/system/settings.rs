@@ -26,7 +26,7 @@ const KEY_MAX: usize = 255;
 /// Replaces a secret value in replies and audit rows.
 const MASK: &str = "XXXXXXXX";
 
-/// Parameters every call understands; they are never configuration entries.
+/// Parameters common to all API calls. They are never stored as settings.
 const CONTROL_PARAMETERS: [&str; 4] = ["session", "httperror", "client", "csrf_token"];
 
 /// Key prefixes that are read-only in the configuration calls, each with a hint for the error message.
@@ -46,7 +46,7 @@ const RESERVED_PREFIXES: [(&[&str], &str); 5] = [
 
 const TIME_ZONE: &str = "policy_time_zone";
 
-/// The keys of `system/setDefault`.
+/// The settings that `system/setDefault` can change.
 const DEFAULTS: [&str; 5] = [
     "DefaultMaxFailCount",
     "DefaultSyncWindow",
@@ -58,7 +58,7 @@ const DEFAULTS: [&str; 5] = [
 /// `system/setConfig`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SetConfig {
-    /// The parameter `key` is present.
+    /// Sets one entry, named by the `key` parameter.
     Single {
         key: String,
         value: Option<String>,
@@ -66,7 +66,7 @@ pub enum SetConfig {
         kind: Option<String>,
         description: Option<String>,
     },
-    /// Every parameter is a key; `<key>.type` and `<key>.desc` belong to `<key>`.
+    /// Sets one entry per parameter. `<key>.type` and `<key>.desc` give the type and description of `<key>`.
     Bulk(BTreeMap<String, String>),
 }
 
@@ -250,7 +250,7 @@ fn set_all(cx: &mut Context<'_>, parameters: &BTreeMap<String, String>) -> Resul
 }
 
 impl Request for SetDefault {
-    /// The keys that were set, in the order of `DEFAULTS`; the reply has `set <key>` for each.
+    /// The keys that were set, in the order of `DEFAULTS`. The API reports each as `set <key>`.
     type Reply = Vec<&'static str>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
@@ -276,7 +276,7 @@ impl Request for SetDefault {
 }
 
 impl Request for DelConfig {
-    /// The key as in the request; the reply has `delConfig <key>`.
+    /// The key as spelled in the request. The API reports it as `delConfig <key>`.
     type Reply = String;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 

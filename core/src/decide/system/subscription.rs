@@ -16,7 +16,7 @@ use crate::time::{DateTime, UnixMillis};
 
 /// Setting that holds the hex-encoded file.
 const LICENSE: &str = "license";
-/// Setting that holds the file's signature prefix and installation date, for licences that last a number of days.
+/// Setting that holds the signature prefix and installation date of a licence that expires N days after installation.
 const INSTALL_DATE_KEY: &str = "license_duration";
 /// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
 const PUBLIC_KEY: &str = "license.public_key";
@@ -50,7 +50,7 @@ pub struct Subscription {
     pub problem: Option<String>,
 }
 
-/// Returns the installed file, or `None` if there is none, or it can no longer be read.
+/// Returns the installed licence, or `None` if it is missing or cannot be parsed.
 #[must_use]
 pub fn installed_license(settings: &Settings) -> Option<License> {
     let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENSE)?.trim().as_bytes()).ok()?;

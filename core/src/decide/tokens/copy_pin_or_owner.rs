@@ -18,7 +18,7 @@ pub struct CopyParams {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyPin(pub CopyParams);
 
-/// Copies a token's owner and realms to another. Requires permission in every realm that the target leaves or enters.
+/// Copies one token's owner and realms to another token. Requires permission in each realm that is added or removed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyUser(pub CopyParams);
 

@@ -165,7 +165,7 @@ impl Init {
         Ok(serial::generate(&mut cx.view, &mut cx.random, token_type, self.prefix.as_deref())?)
     }
 
-    /// Returns a draft of the stored token, which must have the same type, or of a new token.
+    /// Returns an editable draft of the existing token, or of a new one. Fails if the existing token has another type.
     pub(crate) fn draft(
         &self,
         cx: &mut Context<'_>,

@@ -22,7 +22,7 @@ use crate::secret::SecretText;
 use crate::state::StateRead;
 use crate::user::{RealmName, Serial};
 
-/// In realms up to this size, every counted token becomes a precondition.
+/// Largest realm for which each counted token is recorded as a transaction precondition.
 ///
 /// This stops two nodes from exceeding a limit by enabling tokens concurrently. In larger realms, only concurrent
 /// additions and removals cause a conflict.

@@ -3,7 +3,7 @@
 //! These OTPs can be used to log in. They are therefore returned only if the feature is enabled, the caller has the
 //! `getotp` permission, and a policy in the token's realm sets how many may be read. Reading does not consume them.
 //!
-//! LinOTP's `curTime` parameter is not supported, because it would turn a limit of one OTP into access to all of them.
+//! LinOTP's `curTime` parameter is not supported, because callers could vary it to read any number of OTPs.
 
 use crate::token::{Attempt, TokenError, UpcomingOtps};
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub enum GetOtpReply {
         /// The OTP combined with the PIN, if the PIN is available.
         pass: SecretText,
     },
-    /// The selection matched these tokens instead of exactly one.
+    /// The selection did not match exactly one token. Holds the matching serials.
     NotUnique(Vec<Serial>),
     /// No policy allows the caller to read any OTPs.
     NotAllowed,

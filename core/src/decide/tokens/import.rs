@@ -42,7 +42,7 @@ pub struct ImportBatch {
     pub enable: bool,
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
-    /// Tokens added by earlier batches of a dry run, which are not in the state.
+    /// Tokens that earlier batches of this dry run would have added.
     pub added_earlier: Arc<AddedTokens>,
 }
 

@@ -17,7 +17,7 @@ use crate::time::UnixMillis;
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, TransactionId};
 
-/// Lifetime of an administrator's link, long enough to span a weekend.
+/// Lifetime of an enrollment link created by an administrator, long enough to span a weekend.
 const LIFETIME_HOURS: u64 = 72;
 /// Token types that users can set up themselves.
 const TYPES: [TokenType; 5] =

@@ -202,7 +202,7 @@ pub(crate) fn hashed_pin(cx: &mut Context<'_>, pin: &SecretText) -> Result<Pin, 
 }
 
 impl Request for Assign {
-    /// The number of serials; 0 if none was given and nothing was done.
+    /// The number of serials in the request.
     type Reply = u32;
 
     fn queue_key(&self) -> Option<String> {
@@ -249,7 +249,7 @@ impl Request for Assign {
     }
 }
 
-/// Checks the limits of the new owner and of the realms the tokens enter.
+/// Checks that the assignment stays within the token limits of the new owner and realms.
 pub(crate) fn check_assignment_limits(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,

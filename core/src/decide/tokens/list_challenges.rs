@@ -74,8 +74,8 @@ impl Request for CheckStatus {
 }
 
 impl CheckStatus {
-    /// Returns a transaction's challenges. Requires permission in their tokens' realms; callers who have it in no realm
-    /// cannot even learn whether the transaction exists.
+    /// Returns a transaction's challenges. Requires permission in the realms of the challenged tokens. Callers without
+    /// permission in any realm are rejected whether or not the transaction exists.
     fn select_by_transaction(
         &self,
         cx: &mut Context<'_>,

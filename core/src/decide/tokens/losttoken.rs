@@ -143,7 +143,7 @@ impl LostToken {
     }
 }
 
-/// Looks up the owner, who must exist because no other user could use the replacement.
+/// Looks up the lost token's owner. Fails if there is none, since the replacement would be unusable.
 fn owner_of(cx: &mut Context<'_>, lost: &TokenV1, serial: &Serial) -> Result<Arc<UserEntry>, Stop> {
     let refuse = |problem: &str| Stop::from(Refusal::Other(format!("token {serial} {problem}")));
     let owner = lost
@@ -209,7 +209,7 @@ fn expiry_time(valid: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
 mod tests {
     use super::*;
 
-    /// 2026-11-22T03:10:00Z; expected values by `date -u`.
+    /// The current time is 2026-11-22T03:10:00Z. Expected values were computed with `date -u`.
     #[test]
     fn expiry_is_computed_from_days_or_duration() {
         let now = UnixMillis::from_seconds(1_795_317_000);

@@ -25,10 +25,10 @@ const STARTED_BY: &str = "begun_by";
 const REPLACES: &str = "replaces";
 /// LinOTP's token info key for the challenge lifetime.
 const VALIDITY: &str = "challenge_validity_time";
-/// Long enough to install an app.
+/// Time allowed for setting up a token, long enough to install an app.
 const SETUP_TIMEOUT_SECONDS: i64 = 600;
 
-/// Where an enrollment was started. Callers can discard only enrollments with the origins that they specify.
+/// Where an enrollment was started. Used to select which pending enrollments to discard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum EnrollmentOrigin {
     Portal,

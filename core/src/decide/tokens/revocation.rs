@@ -29,7 +29,7 @@ const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
 
 #[derive(Default)]
 struct RevokedTokens {
-    /// Tokens that no longer authenticate their owners as before.
+    /// Serials of the revoked tokens.
     serials: BTreeSet<Serial>,
     /// The previous owners of those tokens.
     owners: BTreeSet<Owner>,

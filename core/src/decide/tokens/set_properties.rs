@@ -106,7 +106,7 @@ impl TokenProperty {
         }))
     }
 
-    /// Returns the parameter's name as the reply spells it (after `set `).
+    /// Returns the parameter name, which the API reports as `set <name>`.
     #[must_use]
     pub fn name(&self) -> &'static str {
         NAMES.get(self.position()).copied().unwrap_or_default()
@@ -176,7 +176,7 @@ fn parse_date(name: &str, value: &str) -> Result<String, Refusal> {
 }
 
 impl Request for SetProperties {
-    /// The properties in the order of processing, each with the number of tokens changed; the reply has `set <name>`.
+    /// Each property name with the number of tokens changed, in processing order.
     type Reply = Vec<(&'static str, u32)>;
     /// A wildcard requires a token scan.
     const NEEDS_READ_BARRIER: bool = true;
@@ -219,8 +219,8 @@ const USAGE: &str = "pin, MaxFailCount, SyncWindow, description, CounterWindow, 
                      validityPeriodEnd, phone";
 
 impl ChangesTokens for SetProperties {
-    /// The PIN has its own permission, and all other properties require `set`. None is harmless: the phone number, for
-    /// example, determines where OTPs are sent.
+    /// Changing the PIN has its own permission. All other properties require `set`, because even the phone number is
+    /// sensitive: it determines where OTPs are sent.
     fn actions(&self) -> Vec<&'static Action<bool>> {
         let is_pin = |change: &TokenProperty| matches!(change, TokenProperty::Pin(_));
         let mut rights = Vec::new();
@@ -271,7 +271,7 @@ fn apply(cx: &mut Context<'_>, serial: &Serial, change: &TokenProperty) -> Resul
         TokenProperty::CountAuthSuccess(count) => {
             change_usage(cx, serial, |usage| usage.count_auth_success = Some(*count));
         }
-        // Done by the caller, which converts the counter and needs one exact serial.
+        // The caller handles this case, because it also has to rescale the counter.
         TokenProperty::TimeStep(_) => {}
         TokenProperty::MaxFailCount(_)
         | TokenProperty::SyncWindow(_)

@@ -49,17 +49,17 @@ pub struct ShowTokens {
     pub view_realm: Option<String>,
     pub filter: Option<String>,
     pub sort_by: Option<String>,
-    /// `sortdir` is `desc`.
+    /// Whether the `sortdir` parameter is `desc`.
     pub descending: bool,
-    /// `page`, counted from 1; anything but a positive number counts as 1.
+    /// `page`: the 1-based page number. Invalid values default to 1.
     pub page: Option<String>,
     /// `pagesize`; ignored without `page`.
     pub page_size: Option<String>,
     /// `user_fields`: owner attributes to add to each row.
     pub user_fields: Vec<String>,
-    /// Only tokens of owners with exactly this id.
+    /// Restricts the list to tokens whose owner has this user id.
     pub owner_id: Option<String>,
-    /// Only tokens of owners in the resolver of this name.
+    /// Restricts the list to tokens whose owner is in this resolver.
     pub resolver_name: Option<String>,
     /// Rejects a realm that the administrator cannot access, instead of ignoring it.
     pub strict: bool,
@@ -79,7 +79,7 @@ pub struct TokenPage<R = Vec<TokenRow>> {
     pub page_size: u64,
     /// Number of tokens on all pages.
     pub tokens: u64,
-    /// This page, counted from 1.
+    /// The 1-based number of this page.
     pub page: u64,
     /// Token counts by state, if requested.
     pub groups: GroupCounts,
@@ -130,7 +130,7 @@ impl<R> TokenPage<R> {
 }
 
 impl ShowTokens {
-    /// Finds the tokens on the page. With `use_permits`, a large page waits for a permit first.
+    /// Finds the tokens on the page. If `use_permits` is set, large pages first wait for a concurrency permit.
     fn find(&self, cx: &mut Context<'_>, use_permits: bool) -> Result<Arc<SerialPage>, Stop> {
         let sort_by = SortBy::parse(self.sort_by.as_deref())?;
         let realm = self.view_realm.as_deref().filter(|text| !text.is_empty()).or_else(|| self.user.realm());
@@ -179,7 +179,7 @@ impl ShowTokens {
 
 /// Returns the page computed before the owner lookup, if any.
 ///
-/// A decision restarts after every answer. Rescanning 100,000 tokens just to add names to 50 would double the cost.
+/// The decision is rerun after each resolver query. Without this cache, each run would scan all tokens again.
 fn cached_page(cx: &Context<'_>) -> Option<Arc<SerialPage>> {
     cx.facts.answers.iter().find_map(|(question, _)| {
         let (Question::UsersById { page, .. } | Question::ListPermit { page, .. }) = question else {
@@ -228,7 +228,7 @@ impl ShowTokens {
             && is_match(&self.resolver_name, |owner| name_from_spec(owner.resolver.as_str()))
     }
 
-    /// Counts the token's state and returns true if it passes the state filter.
+    /// Adds the token to the per-state counts and returns true if it passes the state filter.
     fn count_and_filter_state(
         &self,
         token: &TokenHead<'_>,

@@ -50,7 +50,7 @@ impl Request for TestOtp {
                 Refusal::Other(format!("token {serial} does not generate codes that can be tested")).into()
             );
         }
-        // Ignore any auto-resync in progress, which would also accept its second OTP.
+        // Ignore any auto-resync in progress. Otherwise the OTP that completes it would be reported as valid.
         let usage = UsageV1 { auto_resync: None, ..cx.view.usage(serial).as_ref().clone() };
         let next = usage.next_counter;
         let result = match self.find(cx, &token, &usage)? {

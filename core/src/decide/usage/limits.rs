@@ -126,7 +126,7 @@ impl UsageLimits {
         })
     }
 
-    /// Counts a successful login if there is a limit.
+    /// Records a successful login. Each counter is incremented only if the token has a limit for it.
     pub fn count_success(self, usage: &mut UsageV1) {
         if self.successes.is_some() {
             increment(&mut usage.count_auth_success);
@@ -134,7 +134,7 @@ impl UsageLimits {
         self.count_attempt(usage);
     }
 
-    /// Counts a login if there is a limit.
+    /// Increments the attempt counter if the token limits the number of login attempts.
     pub fn count_attempt(self, usage: &mut UsageV1) {
         if self.attempts.is_some() {
             increment(&mut usage.count_auth);

@@ -30,7 +30,7 @@ const LOCK_COUNT_KEY: &str = "lock.count";
 /// attempt and sometimes a third.
 pub const TRIES_AFTER_LOCK: u32 = 3;
 
-/// Maximum lock duration, unless a policy sets a longer initial one. A user attacked overnight can log in the next day.
+/// Maximum lock duration, unless a policy sets a longer first lock. Lets the victim of an attack log in the next day.
 pub const LOCK_SECONDS_MAX: u64 = 86_400;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,7 +148,7 @@ pub(crate) fn record_failure(
     Ok(())
 }
 
-/// Returns the lock duration in seconds, doubled for each of the `before` consecutive earlier locks.
+/// Returns the lock duration in seconds: `first`, doubled once per earlier consecutive lock (`before` times).
 fn lock_seconds(first: u64, before: u64) -> u64 {
     let factor = 2_u64.saturating_pow(u32::try_from(before).unwrap_or(u32::MAX));
     first.saturating_mul(factor).min(LOCK_SECONDS_MAX.max(first))
@@ -176,7 +176,7 @@ fn first_lock_seconds(
     }
 }
 
-/// Returns the policy value for the owner, or for the realms of an unassigned token.
+/// Returns the lock duration that policies set for the token's owner, or for its realms if it is unassigned.
 ///
 /// If the resolver is unavailable, no expiry is set, since the owner's locks might be permanent. The next login
 /// retries.

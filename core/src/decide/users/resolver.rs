@@ -61,7 +61,7 @@ pub struct ResolverView {
     pub admin: bool,
     /// Whether the resolver can neither be changed nor deleted.
     pub immutable: bool,
-    /// Whether the resolver is managed. Included in replies only if true.
+    /// Whether this is a managed resolver, whose users are stored in the cluster. Omitted from replies if false.
     pub readonly: bool,
 }
 

@@ -13,7 +13,7 @@ use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::is_local_admins;
 use crate::user::{RealmName, ResolverSpec};
 
-/// A nonexistent login. Looking it up tests a resolver just as well as a real one.
+/// The login that health checks look up. It need not exist, since any answer shows that the resolver works.
 const PROBE_LOGIN: &str = "is-anybody-there";
 
 /// Lists the resolvers and realms, and probes the resolvers.

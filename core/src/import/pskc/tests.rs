@@ -25,7 +25,7 @@ const PLAIN: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
   </KeyPackage>
 </KeyContainer>"#;
 
-/// Builds figure 6 or 7, which differ in how the key is obtained.
+/// Builds the encrypted example from RFC 6030 figure 6 (pre-shared key) or figure 7 (password).
 fn encrypted(key: &str, mac_key: &str, secret: &str, mac: &str) -> String {
     format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>

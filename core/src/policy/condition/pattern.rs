@@ -22,7 +22,7 @@ pub struct InvalidPattern {
 /// A pattern that the whole text has to match.
 #[derive(Clone, Debug)]
 pub struct Pattern {
-    /// The pattern always matches its own text, even if that contains regex metacharacters.
+    /// The pattern's source text. Input equal to it always matches, even if it contains regex metacharacters.
     literal: Box<str>,
     matcher: Matcher,
 }
@@ -89,7 +89,7 @@ impl Pattern {
         matches!(self.matcher, Matcher::Literal)
     }
 
-    /// Returns true if a cheap check shows that `text` cannot match. False is inconclusive.
+    /// Returns true if a cheap check shows that `text` cannot match. If it returns false, a full match is still needed.
     #[must_use]
     pub fn rules_out(&self, text: &str) -> bool {
         *self.literal != *text

@@ -53,7 +53,7 @@ enum Field {
     Ranges(Vec<(u64, u64)>),
     /// Matches every multiple of this step.
     Step(u64),
-    /// A range with a step: accepted, but matches nothing.
+    /// A range with a step, such as `0-30/5`. It parses without error but never matches.
     Never,
 }
 
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
     use crate::time::UnixMillis;
 
-    /// 2016-12-14 was a Wednesday; the other days differ only in their day of the week.
+    /// Returns a time on 2016-12-14 (a Wednesday), with the day of the week overridden by `weekday`.
     fn at(hour: u64, minute: u64, weekday: u64) -> WallTime {
         WallTime { minute, hour, day: 14, month: 12, weekday, year: 2016 }
     }

@@ -62,7 +62,7 @@ enum Selector {
     Domain {
         login: LoginPart,
         realm: Pattern,
-        /// The full string, because a login such as `eve@example.com` looks like `login@realm`.
+        /// The unsplit condition. It is also compared as a plain login, since logins may contain `@`.
         full_name: LiteralName,
     },
     Resolver {
@@ -76,7 +76,7 @@ enum LoginPart {
     Any,
     Like {
         written: Pattern,
-        /// For case-insensitive resolvers. `None` if that version of the regex exceeds the size limit.
+        /// The pattern compiled for case-insensitive resolvers, or `None` if it exceeds the regex size limit.
         folded: Option<Box<Pattern>>,
     },
 }
@@ -168,7 +168,7 @@ impl Selector {
 
     fn parse(text: &str) -> Result<Self, InvalidUser> {
         if let Some((login, realm)) = text.rsplit_once('@') {
-            // A `*` after the `@` used to be invalid and now matches any realm.
+            // The realm part is a pattern too, so `*` after the `@` matches any realm.
             let realm = Pattern::parse(realm, true)?;
             return Ok(Self::Domain {
                 login: LoginPart::parse(login)?,
@@ -322,7 +322,7 @@ impl UserCondition {
         }
     }
 
-    /// Returns true if a cheap check shows that the user cannot match. False is inconclusive.
+    /// Returns true if a cheap check shows that the user cannot match. If it returns false, a full match is needed.
     #[must_use]
     pub fn rules_out(&self, identity: &Identity<'_>) -> bool {
         self.entries.iter().all(|entry| entry.negated || entry.form.rules_out(identity))

@@ -101,7 +101,7 @@ fn load_credential(token: &TokenV1) -> Result<StoredCredential, Refusal> {
     StoredCredential::from_token(token).map_err(|error| Refusal::Other(error.to_string()))
 }
 
-/// Refuses a login with a passkey whose model the policies of scope `authorization` do not allow.
+/// Rejects the login unless `authorization` policies allow the passkey's authenticator model.
 pub(crate) fn require_allowed_model(
     cx: &mut Context<'_>,
     token: &TokenV1,

@@ -17,7 +17,7 @@ pub(super) struct Origins {
 }
 
 impl Origins {
-    /// Any subdomain may register a passkey unless an origin within the domain is configured.
+    /// Returns the origins allowed for registration. If none is configured within the domain, any subdomain is allowed.
     pub(super) fn for_registration(
         cx: &mut Context<'_>,
         subject: PolicyTarget<'_>,

@@ -35,7 +35,7 @@ pub(super) struct Attestation {
     pub(super) id: Vec<u8>,
     pub(super) client_data: Vec<u8>,
     pub(super) object: Vec<u8>,
-    /// How browsers reach the authenticator.
+    /// The transports that the authenticator supports, such as USB or NFC.
     pub(super) transports: Vec<String>,
     /// Whether the credential is discoverable, if the browser reports it.
     pub(super) is_resident: Option<bool>,

@@ -14,7 +14,7 @@ use crate::user::Serial;
 
 #[derive(Clone, Debug, Default)]
 pub struct CallbackParams {
-    /// `no_callback` was present: there is no callback.
+    /// Whether the request disabled the callback with `no_callback`.
     pub suppressed: bool,
     /// `callback.id`: selects one of several configured URLs.
     pub id: Option<String>,

@@ -73,7 +73,7 @@ pub(super) fn reset_activation(token: &TokenV1, settings: &Settings, wrong_answe
     Some(token)
 }
 
-/// Finds the user's only token in rollout, for an activation without a serial.
+/// Finds the user's only token with a rollout in progress. Used when an activation request has no serial.
 pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop> {
     let Some(user) = identify(cx, &request.user)?.known()? else {
         return Err(Refusal::MissingParameter("serial").into());

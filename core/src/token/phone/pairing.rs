@@ -25,7 +25,7 @@ const PARTITION_KEY: &str = "partition";
 /// Tessera's token info key for the pairing deadline in Unix seconds. Tokens from earlier versions have no deadline.
 pub(crate) const PAIRING_UNTIL: &str = "pairing_until";
 
-/// Both the first private partition and the number of private partitions, so that all fit into an `i32`.
+/// The first private partition number, and also the size of the private range. Every number fits in an `i32`.
 const PRIVATE_BASE: u32 = 1 << 30;
 
 /// Name of the cluster secret from which the keys of private partitions are derived.

@@ -37,7 +37,7 @@ const CREDENTIAL_UNTIL: &str = "enrollment_until";
 const PAIRING_MINUTES: u64 = 10;
 /// Name of the cluster secret with the key that signs requests.
 const SIGNING_KEY: &str = "push-signing-key";
-/// Number of buttons in presence mode.
+/// The number of buttons that the phone offers when the user must pick the one shown at login.
 const BUTTONS: usize = 3;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -252,8 +252,8 @@ pub(crate) fn is_fresh_timestamp(now: UnixMillis, timestamp: &str, seconds: u64)
 const CODE_SUFFIX: &str = ", and enter the code that it shows";
 const BUTTON_SUFFIX: &str = ": press ";
 
-/// Extracts the button to press and whether a code is required from a push challenge's message, for pages that use
-/// their own wording.
+/// Parses a push challenge's message. Returns the button to press and whether a code is required, so that web pages
+/// can build their own prompt.
 #[must_use]
 pub fn parse_push_prompt(message: &str) -> (&str, bool) {
     (message.rsplit_once(BUTTON_SUFFIX).map_or("", |(_, button)| button), message.ends_with(CODE_SUFFIX))

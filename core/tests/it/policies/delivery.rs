@@ -28,7 +28,7 @@ impl Site {
         self
     }
 
-    /// Leaves hans without a token, and lets a login enroll one.
+    /// Sets up hans without a token and enables auto-enrollment at login.
     fn with_autoenrollment(&mut self, action: &str) -> &mut Self {
         self.provider("sms", "A");
         self.remove("H1");

@@ -130,7 +130,7 @@ cases! {
         }
     }
 
-    /// Importing a token and assigning one are separate rights, each granted for realms.
+    /// Importing and assigning tokens are separate permissions, each granted per realm.
     import_with_users_requires_the_assign_permission(site) {
         let text = format!("serial,key,user\nN1,{RFC_SEED},hans\nN2,{RFC_SEED},\n");
         let rows = read_rows(Format::OathCsv, &text);

@@ -1,4 +1,4 @@
-//! Apps and passkeys that are set up during a login (`autoenrollment`), or by a link.
+//! Enrollment of authenticator apps and passkeys during login (`autoenrollment`) or through an enrollment link.
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::Check;

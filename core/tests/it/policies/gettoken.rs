@@ -96,7 +96,7 @@ cases! {
         request.otplen = Some(8);
         request.time_shift = Some(60);
         site.init(&request).unwrap();
-        // RFC 6238 appendix B for 1111111109 and 1111111111, a minute earlier by our clock.
+        // Test vectors from RFC 6238 appendix B (1111111109 and 1111111111). The server clock is a minute behind.
         site.state.now = UnixMillis::from_seconds(1_111_111_109 - 60);
         let Ok(UpcomingOtps::Steps { values, shift, length }) = get_otps(&mut site, "T1", 9) else { panic!() };
         let expected = [(37_037_036, 1_111_111_020, "07081804"), (37_037_037, 1_111_111_050, "14050471")]

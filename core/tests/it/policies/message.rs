@@ -1,4 +1,4 @@
-//! Messages: providers, numbers, addresses and texts.
+//! Tests how policies select the provider, recipient and text of OTP messages.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ struct Message<'a> {
     user: &'a str,
     serial: &'a str,
     options: &'a [(&'a str, &'a str)],
-    /// The number or address in the token.
+    /// The phone number or email address stored in the token.
     stored: &'a str,
 }
 
@@ -361,7 +361,7 @@ fn otp_and_serial_are_filled_into_the_sms() {
         ("smstext=Your OTP <otp> for your token <serial>", "Your OTP 287082 for your token S1"),
         ("smstext=\"Hello, your otp is <otp>\"", "Hello, your otp is 287082"),
         ("smstext=<otp> <otp>", "287082 287082"),
-        // Without its placeholder, the OTP is prepended.
+        // If the text has no `<otp>` placeholder, the OTP is prepended.
         ("smstext=Login code", "287082 Login code"),
         ("smstext=<serial>", "287082 S1"),
     ] {

@@ -49,7 +49,7 @@ impl Site {
         self.state.run(&SetActive { selection: Selection::serial(serial), active }).unwrap();
     }
 
-    /// Disables H1 directly in the state, so that nothing is revoked.
+    /// Disables H1 by editing the state directly, which does not trigger session revocation.
     fn with_h1_disabled(&mut self) -> &mut Self {
         self.state.change_token("H1", |token| token.active = false);
         self
@@ -74,7 +74,7 @@ impl Site {
             .unwrap();
     }
 
-    /// Makes a token a push token in this pairing state.
+    /// Converts a token into a push token with the given pairing state.
     fn make_push(&mut self, serial: &str, state: &str) {
         self.state.change_token(serial, |token| {
             (token.token_type, token.active) = (TokenType::Push, state == "active");

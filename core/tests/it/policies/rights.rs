@@ -177,7 +177,7 @@ cases! {
         site.as_admin("other").allowed(&enable("H1"), true);
     }
 
-    /// Each call needs its own action, and an action that is false grants nothing.
+    /// Each API call requires its own policy action. An action set to false does not grant permission.
     every_call_is_guarded_by_its_action(site) {
         tokens(&mut site);
         let selection = Selection::serial("H1");

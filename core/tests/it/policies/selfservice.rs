@@ -89,7 +89,7 @@ impl Site {
         self.run_action(session, EnrollmentStep::Begin { params, replaces: replaces.map(str::to_owned) })
     }
 
-    /// Sends the first code of a new app.
+    /// Completes an authenticator app enrollment by submitting its first code.
     pub(super) fn finish(
         &mut self,
         session: &SessionCredential,
@@ -292,7 +292,7 @@ cases! {
         assert!(site.verify(&session, VerifyStep::Answer(O[3].into()), "H1").new_session.is_some());
     }
 
-    /// The second request shares the SMS code of the first.
+    /// The second request reuses the SMS code that was sent for the first request.
     answer_to_another_login_does_not_complete_the_sign_in(site) {
         site.allow("mfa_login");
         site.provider("sms", "gateway");

@@ -62,7 +62,7 @@ fn failures_are_forwarded_and_cleared() {
     assert_eq!((state.usage("A").fail_count, state.usage("B").fail_count), (0, 0));
 }
 
-/// With both tokens in one login, the target's own update must not undo the forward token's.
+/// If one login checks both tokens, updating the target must not overwrite the change made via the forward token.
 #[test]
 fn target_in_the_same_login_does_not_lose_its_counter() {
     let mut state = with_token(&init("B", SEED, "other", "alice"));

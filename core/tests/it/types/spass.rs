@@ -53,7 +53,7 @@ fn pin_is_checked_in_every_mode() {
     login(&mut state, "alice-password", true);
 }
 
-/// The success of one token clears the failures of the others.
+/// A successful login with one token resets the fail counters of the user's other tokens.
 #[test]
 fn spass_works_alongside_other_tokens() {
     let mut state = with_token(&spass());

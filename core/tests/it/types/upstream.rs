@@ -318,8 +318,8 @@ fn local_match_skips_upstream_servers() {
     assert_eq!((&*state.last_audit().serial, state.usage("B").fail_count), ("A", 0));
 }
 
-/// A user who types the right PIN and OTP of one token must not lock another one while the server is down. Tokens with
-/// the same PIN still count a failure, or guessing their OTPs would cost nothing.
+/// During an upstream outage, valid credentials for one token must not count as a failure against another token.
+/// Tokens that share the PIN are the exception, because their OTPs could otherwise be guessed without limit.
 #[test]
 fn an_outage_counts_only_against_tokens_with_the_same_pin() {
     let mut state = with_token(&remote(None));
@@ -390,7 +390,7 @@ fn one_accepting_server_is_enough() {
     login(&mut state, "pin123456", true);
 }
 
-/// Version 0.1.0 reads only the plaintext form, so it is kept while such a node may be a member.
+/// Version 0.1.0 can only read plaintext passwords, so they stay unencrypted while such a node may be in the cluster.
 #[test]
 fn a_password_that_is_not_sealed_yet_works_and_can_be_sealed() {
     let mut state = TestState::with_users();

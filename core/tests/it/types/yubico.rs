@@ -110,7 +110,7 @@ fn outage_does_not_count_against_a_token_with_another_pin() {
     assert_eq!(["A", "B"].map(|serial| state.usage(serial).fail_count), [0, 0]);
 }
 
-/// This is not a wrong OTP, so no failure is counted.
+/// A missing server or configuration is not the user's fault, so it does not count as a failed attempt.
 #[test]
 fn token_is_skipped_without_a_server_or_configuration() {
     let mut state = state("OK", OK);

@@ -14,7 +14,7 @@ struct EndedSessions {
     sessions: u32,
     /// The number of links created by the user that were revoked.
     links: u32,
-    /// Whether the user can be an administrator, and was signed out as one too.
+    /// Whether the user's administrator sessions were also ended, because the user can log in as an administrator.
     administrator: bool,
 }
 

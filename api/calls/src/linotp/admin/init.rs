@@ -149,7 +149,7 @@ pub(crate) struct ReplyFormat {
 
 impl ReplyFormat {
     pub(crate) fn read(params: &Params) -> Result<Self, Refusal> {
-        // An empty `qr` also enables the QR code here.
+        // Unlike in `/validate/check`, an empty `qr` parameter also requests a QR code.
         Ok(Self {
             qr: params.text("qr").map(QrFormat::parse),
             width: params.number("width")?,

@@ -68,7 +68,7 @@ pub(crate) struct Rejection {
 
 const BAD_CREDENTIALS: Rejection =
     Rejection { message: "Bad username or password", reason: "bad_credentials" };
-/// Released clients match on this message to prompt for the OTP.
+/// Do not change the message: existing clients use it to decide when to prompt for the OTP.
 const NEEDS_OTP: Rejection =
     Rejection { message: "The OTP of your token is needed, too: parameter otp", reason: "otp_required" };
 

@@ -19,7 +19,7 @@ pub(crate) const SET_VALIDITY: Doc =
             optional("validityPeriodEnd", Text, "end of the validity period, as a Unix timestamp"),
         ]]);
 
-/// The reply is the list of serials as sent; errors have `id` 0.
+/// Replies with the serials from the request. Error replies use `id` 0.
 pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let serials = call.params.list("tokens");

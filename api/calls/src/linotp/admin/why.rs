@@ -24,7 +24,7 @@ struct Answer {
     reason: &'static str,
     user: String,
     realm: Option<String>,
-    /// Settings and policy actions that admit unknown users or users without a token.
+    /// Settings and policy actions that let unknown users, or users without a token, log in.
     rules: Vec<&'static str>,
     tokens: Vec<Token>,
     /// The last login in the audit log; `null` if there is none or the caller may not view the log.

@@ -27,7 +27,7 @@ pub(crate) const EXPORT: Doc = Doc::new(
 
 pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);
-    // Only signed rows can be verified elsewhere. An unsigned export is still evidence, so a failure does not stop it.
+    // Sign first, because only signed rows can be verified offline. If signing fails, export the rows anyway.
     if let Err(error) = call.shared.node.seal_audit().await {
         tracing::warn!(error = %error, "failed to sign the audit log before an export");
     }

@@ -28,7 +28,7 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
         descending: grid.descending,
         page: Some(grid.page.to_string()),
         page_size: Some(grid.size.to_string()),
-        // The grid reloads the same page after its last row is deleted.
+        // The grid reloads the current page after a deletion, even if that page is now past the end.
         allow_past_end: true,
         ..ShowTokens::default()
     };

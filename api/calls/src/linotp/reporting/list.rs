@@ -113,7 +113,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     Ok(reply::list_with_detail(count, rows, page, detail))
 }
 
-/// Sorts reports by one integer key each, because there may be millions.
+/// Sorts reports using one integer key per report, to save memory when there are millions.
 #[derive(Default)]
 struct SortIndex {
     reports: Vec<(u64, u64)>,

@@ -215,7 +215,7 @@ struct Table<'a> {
 
 fn row(policy: &Policy) -> Row<'_> {
     let fields = &policy.fields;
-    // LinOTP compares the stored text literally here.
+    // Like LinOTP, compare the stored string exactly instead of parsing it as a boolean.
     let active = u8::from(matches!(&*policy.record.active, "True" | ""));
     let action = escape(&fields.action).into_owned();
     let name = policy.name.as_str();
@@ -412,8 +412,8 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
 ]]);
 
-/// Replies in XML for uploads and in JSON otherwise. Previews use a separate parameter so that servers without preview
-/// support import nothing.
+/// Replies in XML for uploads and in JSON otherwise. A preview sends the file in a different parameter, so that a
+/// server without preview support does not import it by mistake.
 pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     if let Some(text) = raw_param(&call.params, "preview") {
         let ImportedPolicies { created, changed, unchanged, .. } =

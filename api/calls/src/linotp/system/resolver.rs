@@ -46,7 +46,7 @@ struct ResolverResponse {
     readonly: Option<bool>,
 }
 
-/// The reply for an unknown name.
+/// The reply when no resolver has the requested name.
 #[derive(Serialize, JsonSchema)]
 struct Unknown {
     #[serde(rename = "type")]

@@ -19,7 +19,7 @@ use tessera_core::text_encoding::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password, run_blocking};
 
-/// Users by ID. `updated` lists the unchanged users.
+/// The imported users, keyed by ID. Despite its name, `updated` lists the unchanged users.
 #[derive(Serialize, JsonSchema)]
 struct ImportResponse {
     created: BTreeMap<String, String>,
@@ -63,7 +63,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     };
     let resolver = call.params.non_empty("resolver").ok_or(Refusal::MissingParameter("resolver"))?;
     let resolver = ResolverName::from(resolver);
-    // Parsed users take many times the file size in memory, so large files share the token import permits.
+    // Parsing needs many times the file size in memory, so large files count towards the limit on concurrent imports.
     let import_permit = if content.len() > BODY_BYTES_MAX {
         let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
         Some(permit)

@@ -1,4 +1,4 @@
-//! Endpoints for users to change or claim a token. LinOTP's application compares the replies with `1` or `true`.
+//! Endpoints for users to change or claim a token. LinOTP's self-service app expects exactly `1` or `true` on success.
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;

@@ -64,8 +64,8 @@ pub(super) fn challenge_state(status: &ChallengeStatus) -> Value {
     })
 }
 
-/// Renders a result. The application treats any `detail` as another step, so a final reply has none, regardless of
-/// policy.
+/// Renders a login result. The self-service app treats any `detail` as a further login step, so the final reply
+/// omits it even if a policy asks for details.
 pub(super) fn verdict(accepted: bool, id: u64, detail: Option<Value>) -> Reply {
     reply::success(accepted, id, detail).outcome(if accepted {
         ReplyOutcome::Ok

@@ -79,7 +79,7 @@ pub(super) fn read(call: &mut Call) -> Check {
     let pass = call.params.take_secret("pass");
     let user = call.user();
     if let Some(challenge) = call.params.owned("challenge") {
-        // A non-empty `challenge` drops every other option, `serial` and `state` among them.
+        // If `challenge` is not empty, ignore all other options, including `serial` and `state`.
         let options = BTreeMap::from([("challenge".to_owned(), challenge)]);
         return Check { user, pass, options, source: source(call), ..Check::default() };
     }
@@ -97,7 +97,7 @@ pub(super) fn read(call: &mut Call) -> Check {
     }
 }
 
-/// Collects the remaining parameters for the token type.
+/// Collects the non-reserved parameters, which are passed on to the token type.
 pub(super) fn options(call: &Call) -> BTreeMap<String, String> {
     let others = call.params.iter().filter(|(name, _)| !RESERVED_PARAMS.contains(name));
     others.map(|(name, text)| (name.to_owned(), text.to_owned())).collect()

@@ -1,4 +1,4 @@
-//! `ANY /validate/check_yubikey`: checks an OTP that identifies its own token.
+//! `ANY /validate/check_yubikey`: checks a Yubico OTP, which identifies the token, so no user or serial is needed.
 
 use serde_json::json;
 use tessera_api_http::call::Call;

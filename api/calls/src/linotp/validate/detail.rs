@@ -102,7 +102,7 @@ mod tests {
         from_verdict(verdict).map_or(Value::Null, |members| json!(members))
     }
 
-    /// Both sources have a `user` field.
+    /// Both the policy and the endpoint supply a `user` field.
     #[test]
     fn policy_fields_override_endpoint_fields() {
         let own = || fields([("user", json!("hans")), ("value", json!(true))]);

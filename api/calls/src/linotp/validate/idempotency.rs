@@ -1,4 +1,4 @@
-//! Runs checks that the client may retry (`Idempotency-Key`) and that may wait for a phone.
+//! Runs login checks, with support for safe retries (`Idempotency-Key`) and for waiting on push confirmation.
 
 use http::StatusCode;
 use tessera_api_http::call::Call;

@@ -13,7 +13,7 @@ use super::login_source::source;
 pub(crate) enum PhoneConfirmation {
     /// No policy requires waiting.
     NotRequired,
-    /// Confirmed; continue with this check.
+    /// The user confirmed. Run the contained check to complete the login.
     Confirmed(Box<Check>),
     /// Declined or timed out.
     Unconfirmed,
@@ -24,7 +24,7 @@ pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneC
     let Some((token, seconds)) = verdict.awaited_push() else { return Ok(PhoneConfirmation::NotRequired) };
     let limit = Duration::from_secs(seconds);
     call.extend_timeout(limit);
-    // Boxed to keep the future small for other logins.
+    // Boxed so that logins that do not wait keep a small future.
     if !Box::pin(call.shared.node.is_confirmed(&token.transaction_id, limit)).await? {
         return Ok(PhoneConfirmation::Unconfirmed);
     }
@@ -33,8 +33,8 @@ pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneC
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
         transaction_id: Some(token.transaction_id.to_string()),
-        // A retry may wait on another node and must get the same result. The client's own key already
-        // belongs to the request that issued the challenge.
+        // Derive a new key, because the client's key was already used to issue the challenge. It is deterministic so
+        // that a retry on another node gets the same result.
         idempotency_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
         source: source(call),
         ..Check::default()

@@ -25,11 +25,11 @@ struct Status {
 #[derive(Serialize, JsonSchema)]
 struct Key {
     id: u32,
-    /// Empty if no reachable node holds the key.
+    /// The key check value. Empty if no reachable node holds the key.
     check: String,
     sealed: u64,
     pins: u64,
-    /// Whether this key's PIN hashing key is stored separately, so that PIN hashes do not depend on the key itself.
+    /// Whether the derived PIN hashing key is stored separately, so that PINs can be verified without this key.
     pin_key_stored: bool,
     /// Whether the key must stay in the key files.
     needed: bool,

@@ -51,7 +51,7 @@ impl Row {
         matches!(self.kind, EventKind::Call { success: true, .. })
     }
 
-    /// Renders the local time. The seconds come from UTC, since zone offsets are whole minutes.
+    /// Renders the local time of day. Seconds are taken from the UTC time, as they are the same in every time zone.
     fn time_of_day(&self) -> Markup {
         let Timestamp { exact, hour, minute, .. } = &self.timestamp;
         let seconds = exact.get(17..19).unwrap_or("00");

@@ -22,7 +22,7 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/remove");
     let node = node_param(&call)?;
     let removed = match node == call.shared.node.config().node.id {
-        // This node drains its clients before it leaves.
+        // When removing itself, this node first drains its client connections.
         true => leave_cluster(&call).await,
         false => remove_node(&call, node).await.map(drop),
     };

@@ -1,4 +1,4 @@
-//! Backup download. Unlike with `tessera backup create`, the node encrypts the file, because the browser cannot.
+//! Backup download. The node encrypts the file because the browser cannot; `tessera backup create` encrypts it locally.
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
 use tessera_api_http::call::Call;

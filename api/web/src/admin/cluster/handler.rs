@@ -37,7 +37,7 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
     let cluster_view = ClusterView::fetch(&call.shared.node).await;
     let has_quorum = cluster_view.members.tolerates.is_some();
     let is_allowed = |right: &str| has_quorum && ctx.may(right);
-    // Polling skips this panel because it is the slowest.
+    // The integrity panel is the slowest to compute, so automatic refreshes skip it.
     let safety = match call.page_request.is_fragment {
         true => None,
         false => Some(integrity::handler::collect(call, &ctx, &cluster_view).await?),

@@ -26,7 +26,7 @@ pub(crate) struct ClusterPage<'a> {
     pub(crate) warnings: &'a [Warning],
     pub(crate) nodes: &'a [Node],
     pub(crate) joining: &'a [JoiningNode],
-    /// `None` when a script is polling for updates.
+    /// The integrity panel; `None` during an automatic refresh, which skips it.
     pub(crate) safety: Option<&'a IntegrityPanel>,
     pub(crate) load: &'a Load,
     pub(crate) permissions: ClusterPermissions,

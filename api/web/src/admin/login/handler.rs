@@ -54,7 +54,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         return Ok(Reply::unavailable());
     };
     let step = SecondFactorPage { prompt: "", proof: &proof, transaction: "", next: &next, problem: None };
-    // As with any challenge, this counts as a rejection until it is answered correctly.
+    // A challenge is recorded as a rejected login. Only a correct response counts as a success.
     Ok(second_factor_page(&call, &step).outcome(ReplyOutcome::Rejected))
 }
 

@@ -6,7 +6,7 @@ use tessera_api_http::say;
 /// An English and a German string.
 type Bilingual = [&'static str; 2];
 
-/// Equivalent stored values and their label.
+/// The accepted spellings of one action value, and the label shown for it.
 type Value = (&'static [&'static str], Bilingual);
 
 /// A sentence template, with `{}` as the placeholder for the value.

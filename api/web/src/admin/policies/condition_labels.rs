@@ -5,7 +5,7 @@ use tessera_api_http::say;
 
 use super::model::Policy;
 
-/// The text before each input and after the last one. `None` marks a condition that the scope ignores.
+/// The sentence fragments displayed around the condition inputs. `None` means that the scope ignores the condition.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ConditionLabels {
     pub(crate) user: &'static str,
@@ -66,7 +66,7 @@ pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabe
     }
 }
 
-/// Returns common time windows in stored form, with their labels.
+/// Returns preset time windows, each as a policy `time` value and a label.
 pub(crate) fn times(language: Language) -> [(&'static str, &'static str); 4] {
     [
         ("* * * * * *;", language.say("at any time", "zu jeder Zeit")),

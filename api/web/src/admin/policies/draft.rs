@@ -1,4 +1,4 @@
-//! Parses the policy form. Each field comes from the sentence editor, unless its raw text was edited.
+//! Parses the policy form. Values come from the guided editor, unless the corresponding raw text field was edited.
 
 use std::net::IpAddr;
 
@@ -148,7 +148,7 @@ fn normalize_newlines(text: &str) -> String {
 }
 
 impl FormFields<'_> {
-    /// Returns the raw field if it was edited, and otherwise applies `sentence` to its original value.
+    /// Returns the raw text field if the user edited it. Otherwise calls `sentence` to get the guided editor's value.
     fn text(&self, name: &str, sentence: impl FnOnce(String) -> String) -> String {
         let read = |prefix: &str| self.0.text(&format!("{prefix}.{name}")).map(normalize_newlines);
         let original = read("s").unwrap_or_default();

@@ -33,7 +33,7 @@ pub(crate) struct Action {
     pub(crate) value: String,
     pub(crate) input: ValueInput,
     pub(crate) description: String,
-    /// A missing feature that this action depends on.
+    /// The feature that this action requires, if that feature is unavailable.
     pub(crate) required_feature: Option<&'static str>,
 }
 

@@ -133,7 +133,7 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
         Ok(PolicyUpdateOutcome::Done) => {
             Ok(Flash { action: "remove", subject: name, count: 1 }.redirect_to(view::ADDRESS))
         }
-        // Ask again, showing the current version.
+        // The policy was changed concurrently. Show the current version and ask for confirmation again.
         Ok(PolicyUpdateOutcome::Conflict(Some(_))) => Ok(see_other(&format!("{}?ask=remove", url(name)))),
         Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::ADDRESS)),
         Err(Failure::Refused { refusal, .. }) => {

@@ -1,10 +1,10 @@
-//! A policy as the pages show it, and the errors in its fields.
+//! View models for a policy and its validation errors.
 
 use tessera_core::decide::system::policy::PolicyField;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FieldError {
-    /// The field of the policy; `None` for the client address of the dry run.
+    /// The invalid policy field, or `None` if the error is in the dry run's client address.
     pub(crate) field: Option<PolicyField>,
     pub(crate) reason: String,
 }

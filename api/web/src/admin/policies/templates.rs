@@ -10,7 +10,7 @@ use crate::components::form::url_encode;
 /// Scope, actions, and an optional label that replaces the generated sentence.
 type Template = (&'static str, &'static str, Option<[&'static str; 2]>);
 
-/// A scope, offered for policies that no template covers.
+/// A policy scope that the administrator can pick when no template fits.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scope {
     pub(crate) name: &'static str,

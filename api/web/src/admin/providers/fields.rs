@@ -108,7 +108,7 @@ pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'st
     }
 }
 
-/// The menu that replaces the two mutually exclusive TLS switches of a mail server.
+/// Name of the dropdown that represents a mail server's two mutually exclusive TLS settings.
 pub(crate) const ENCRYPTION: &str = "encryption";
 
 /// Returns the fields of the form: the class's settings, with [`ENCRYPTION`] instead of the TLS switches.

@@ -46,7 +46,7 @@ impl Draft {
         let is_text = text.as_ref() != Some(&original) && !submitted.trim().is_empty();
         let (config, displayed, problem) = match text {
             Some(text) if is_text => (text.to_string(), text, None),
-            // Pass invalid JSON on, so that the request reports the error and its position.
+            // Keep invalid JSON as it is, so that validation later reports the syntax error and its position.
             None if is_text => (submitted.to_owned(), original, None),
             Some(_) | None => {
                 let (filled, problem) = apply_fields(kind, original, params);
@@ -61,7 +61,7 @@ impl Draft {
         Self { config, problem, values: filled, is_raw_edit: is_text }
     }
 
-    /// Returns the submitted values, minus passwords, with `stored` as the new baseline.
+    /// Returns the submitted values without passwords, for redisplay. Later edits are compared against `stored`.
     pub(crate) fn redisplay(self, stored: &Value) -> FormValues {
         let json = if self.is_raw_edit { self.values.json } else { pretty(stored) };
         FormValues { json, original: stored.to_string(), ..self.values }

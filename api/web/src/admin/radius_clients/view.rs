@@ -167,7 +167,7 @@ impl RadiusClientsPage<'_> {
             language.say("From the username, or the default realm", "Aus dem Benutzernamen, sonst Standard"),
         )];
         realms.extend(self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())));
-        // Keep a deleted realm selected, so that saving does not silently change it to "any".
+        // If the client's realm was deleted, still list it, so that saving does not silently switch to "any realm".
         if realms.iter().all(|(realm, _)| *realm != client.realm) {
             realms.push((&client.realm, &client.realm));
         }

@@ -178,7 +178,7 @@ fn iso_date(at: UnixMillis) -> String {
     at.format("%F")
 }
 
-/// Returns a report date. Reports use UTC days, so they never say "today" or "yesterday".
+/// Converts `at` to an absolute date. Reports use UTC days, so "today" and "yesterday" could be misleading.
 fn date(now: UnixMillis, at: UnixMillis) -> Timestamp {
     let (of, today) = (DateTime::of(at), DateTime::of(now));
     let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();

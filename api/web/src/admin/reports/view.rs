@@ -49,7 +49,7 @@ pub(crate) struct TrendSection<'a> {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Reports<'a> {
-    /// Counts per realm, with an empty name for no realm. `None` without permission to view them.
+    /// Counts by realm name (empty for tokens without a realm). `None` if the caller may not view them.
     pub(crate) today: Option<&'a [(String, RealmCounts)]>,
     /// Totals. A token in several realms counts once.
     pub(crate) totals: RealmCounts,

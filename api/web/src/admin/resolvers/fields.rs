@@ -61,7 +61,7 @@ fn keys_of_type(value_type: FieldType) -> impl Iterator<Item = &'static str> {
     all.filter(move |field| field.value_type == value_type).map(|field| field.key)
 }
 
-/// Secrets and imported users are never displayed. They keep their stored value unless submitted.
+/// Returns true for secrets and imported user data, which are never displayed and change only if submitted.
 pub(crate) fn is_secret(name: &str) -> bool {
     name == "Users" || keys_of_type(FieldType::Secret).any(|key| key == name)
 }

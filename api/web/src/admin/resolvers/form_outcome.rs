@@ -14,7 +14,7 @@ pub(crate) enum FormOutcome {
     Form(Markup),
 }
 
-/// Reports that the resolver was saved but not added to the realm, usually because another of its resolvers is down.
+/// Reports that the resolver was saved but not added to the realm, usually because another resolver there is down.
 pub(crate) fn saved_without_realm(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
     let problem = TestResult::from(refusal).render(ctx.language);
     let title = say!(

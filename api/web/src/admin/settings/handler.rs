@@ -222,7 +222,7 @@ async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failu
 }
 
 fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submission) -> Row {
-    // If a key is stored in several spellings, the server prefers lower case, then upper case.
+    // If stored keys differ only in case, the server uses the lower-case one first, then the upper-case one.
     let rank = |entry: &&StoredSetting| {
         let prefix = entry.key.split("Challenge").next().unwrap_or_default();
         (prefix == prefix.to_lowercase(), prefix == prefix.to_uppercase())

@@ -88,7 +88,7 @@ fn number(token: &TokenRow, key: &str) -> Option<String> {
     }
 }
 
-/// Formats a validity bound for a `datetime-local` input.
+/// Formats the start or end of the token's validity period for a `datetime-local` input.
 fn datetime_value(token: &TokenRow, key: &str) -> String {
     text(token, key).and_then(parse_validity).map(|at| at.format("%FT%H:%M")).unwrap_or_default()
 }

@@ -81,7 +81,7 @@ async fn find_by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Op
         SerialByOtp { otp: Some(SecretText::from(query)), token_type: None, realm: None, assigned: None };
     match call.run_as("admin/getSerialByOtp", request).await {
         Ok(found) => Ok(found.map(|found| found.serial)),
-        // The permission may be limited to some realms, or several tokens may match.
+        // Treat a refusal as no match: the caller may lack permission in some realms, or the code may be ambiguous.
         Err(Failure::Refused { .. }) => Ok(None),
         Err(other) => Err(other),
     }

@@ -43,7 +43,7 @@ pub(crate) struct Owner {
     /// The full name, falling back to the username.
     pub(crate) name: String,
     pub(crate) realm: String,
-    /// Empty if the owner has no page.
+    /// URL of the owner's user page; empty if there is none.
     pub(crate) address: String,
 }
 

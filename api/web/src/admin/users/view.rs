@@ -203,7 +203,7 @@ impl UserPage<'_> {
                     @if set_pin { (self.dialog_link("", only, "pin", language.say("Set PIN…", "PIN setzen…"))) }
                     @if lost { (self.dialog_link("", only, "lost", language.say("Lost phone…", "Handy verloren…"))) }
                 }
-                // Sessions and links may exist without any active token.
+                // Offer this even without active tokens, since the user may still have sessions or enrollment links.
                 @if disable && is_known {
                     (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
                     (self.action_button("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))

@@ -18,7 +18,7 @@ pub(crate) struct Home<'a> {
     pub(crate) methods: &'a [TokenCard],
     pub(crate) enrollable_types: &'a [&'a str],
     pub(crate) may_block: bool,
-    /// The phones that a new one can replace.
+    /// The user's phone tokens, which can be replaced when switching to a new phone.
     pub(crate) phones: &'a [TokenCard],
     pub(crate) may_resync: bool,
     pub(crate) may_set_pin: bool,

@@ -50,7 +50,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let reply = if stage == SessionStage::Complete {
         after_sign_in(&mut call).await?
     } else {
-        // As with any challenge, this counts as a rejection until it is answered correctly.
+        // A challenge is recorded as a rejected login. Only a correct response counts as a success.
         see_other(&format!("/selfservice/confirm?next={}", url_encode(next_url(&call))))
             .outcome(ReplyOutcome::Rejected)
     };

@@ -14,7 +14,7 @@ pub(crate) enum FactorInput {
     Code(u32),
     /// Free text, such as a password or a YubiKey OTP.
     Text,
-    /// The phone responds out of band.
+    /// The user approves on their phone, which sends the response directly to the server.
     Phone {
         prompt: String,
         /// The QR code as a `data:` URL.
@@ -34,7 +34,7 @@ pub(crate) enum FactorInput {
 #[derive(Clone, Debug)]
 pub(crate) struct FactorForm {
     pub(crate) address: String,
-    /// Empty to accept any token.
+    /// Serial of the token to verify; empty to accept any of the user's tokens.
     pub(crate) serial: String,
     pub(crate) transaction: String,
     pub(crate) name: String,

@@ -40,7 +40,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     }
     let (verdict, outcome) = match issued {
         _ if !call.page_request.is_post => (None, ReplyOutcome::Ok),
-        // The phone has responded. Count this as a rejection, so that repeating it cannot offset failed guesses.
+        // The phone has responded. Record a rejection, so that reloading this page cannot cancel out failed guesses.
         Some(issued) if !issued.open => {
             (Some(Verdict { accepted: issued.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
         }
@@ -108,7 +108,7 @@ async fn check(call: &mut Call) -> Result<Verdict, Failure> {
     }
 }
 
-/// Returns a ticket that replaces the PIN while polling, so that the PIN is not embedded in the page.
+/// Returns a ticket that authenticates polling requests, so that the PIN need not be embedded in the page.
 fn ticket(call: &Call, transaction: &str) -> Option<String> {
     let digest = call.shared.node.keyring().fingerprint(format!("test login {transaction}").as_bytes());
     Some(tessera_core::base64url::encode(&digest.ok()?))

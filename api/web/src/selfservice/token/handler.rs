@@ -58,7 +58,7 @@ impl PortalContext {
     }
 }
 
-/// Masks a phone number or email address, because it is visible after the password step alone.
+/// Masks a phone number or email address, because it is shown before the second factor has been verified.
 fn mask_target(target: &str) -> String {
     match target.split_once('@') {
         Some((name, domain)) => format!("{}•••@{domain}", name.chars().take(1).collect::<String>()),

@@ -60,7 +60,7 @@ pub(crate) fn new_phone(viewer: Viewer<'_>, phones: &[TokenCard]) -> PortalPage 
     )
 }
 
-/// Renders the resync form, and lists tokens that are unusable for another reason.
+/// Renders the resync form, and lists the unusable tokens that a resync would not fix.
 pub(crate) fn resync(
     viewer: Viewer<'_>,
     methods: &[TokenCard],

@@ -225,7 +225,7 @@ fn request(token_type: &str, prefix: &str, key: u32, slot: u8) -> InitRequest {
     }
 }
 
-/// The ASCII digits of a key's serial number in modhex: `/validate/check_yubikey` uses them to find the token.
+/// Encodes the serial number's ASCII digits as modhex. `/validate/check_yubikey` finds the token by this prefix.
 fn serial_to_prefix(key: u32) -> String {
     let nibbles: Vec<u8> = key.to_string().bytes().flat_map(|byte| [byte >> 4, byte & 15]).collect();
     to_alphabet(&nibbles, MODHEX)

@@ -113,7 +113,7 @@ async fn every_address_is_tried() {
     let clock = Clock::stop();
     for (addresses, time) in [
         (&*many, CONNECT_TIMEOUT),
-        // One of two servers.
+        // With two servers configured, each gets half the timeout.
         (&many, CONNECT_TIMEOUT / 2),
         (&[dead, good], CONNECT_TIMEOUT),
         (&[unresponsive, good], CONNECT_TIMEOUT),

@@ -117,8 +117,8 @@ impl RealmEvidence {
         };
     }
 
-    /// Returns each token with its origin. Unknown origins come last, so an interrupted migration has not yet reported
-    /// them.
+    /// Returns each token with its origin. Tokens of unknown origin come last, so that a migration that is interrupted
+    /// and restarted is unlikely to report them twice.
     #[must_use]
     pub fn tokens(mut self) -> Vec<(Serial, Option<RealmOrigin>)> {
         let origin = |serial: Serial| {
@@ -225,7 +225,7 @@ mod tests {
     use crate::decide::fixtures::{add_policy, add_token};
     use crate::test_state::TestState;
 
-    /// `staff` is in the default realm corp, in `second` and in `third`; `guests` in lab alone.
+    /// Puts the resolver `staff` in the realms `corp` (default), `second` and `third`, and `guests` only in `lab`.
     fn state() -> TestState {
         let mut state = TestState::with_users();
         state.add_realm("second", &["staff"]);
@@ -284,7 +284,7 @@ mod tests {
             audit_row("admin/tokenrealm", "CHOSEN", "corp,second,third"),
             audit_row("admin/init", "ASSIGNED MORE", "corp"),
             audit_row("admin/assign", "ASSIGNED MORE", "Second"),
-            // The source token of the copy and the lost token has been deleted.
+            // `GONE` has since been deleted. It was the source of both the copied token and the lost-token replacement.
             audit_row("admin/init", "GONE", "second"),
             audit_row("admin/copyTokenUser", "GONE COPIED", "second"),
             audit_row("admin/losttoken", "GONE", ""),
@@ -323,7 +323,7 @@ mod tests {
         );
     }
 
-    /// Otherwise the password alone would be enough in `second` from now on.
+    /// Removing the token from the realm `second` would let its owner log in there with only a password.
     #[test]
     fn token_stays_in_realm_that_accepts_tokenless_users() {
         for (action, realm, stays) in [

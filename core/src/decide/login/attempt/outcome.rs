@@ -214,7 +214,7 @@ impl TokenChecker<'_> {
         Ok(Verdict { token, ..Verdict::default() })
     }
 
-    /// Records a wrong answer on every challenge it may have been meant for.
+    /// Records a wrong answer on each challenge that the user may have been trying to answer.
     fn record_challenge_failure(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         let rules = candidate.otp_rules();
         let bound = self.login.transaction.filter(|_| rules.profile().binds_transactions);

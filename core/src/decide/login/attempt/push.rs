@@ -1,4 +1,4 @@
-//! Push logins: the client collects the decision that the user made on the phone.
+//! Push logins: the client polls for the user's approval or denial on the phone.
 
 use super::{
     CandidateToken, CheckResult, CheckedToken, Context, Interruption, TokenChecker, append_audit_detail,

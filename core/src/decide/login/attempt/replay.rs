@@ -31,8 +31,8 @@ impl TokenChecker<'_> {
         Ok(None)
     }
 
-    /// Detects a replay. The PIN must be correct, or an old OTP would allow unlimited PIN guesses. A password is never
-    /// checked after a wrong OTP, so nothing about it leaks.
+    /// Returns true if the OTP is a replay. The PIN must be correct, or an old OTP would allow unlimited PIN guesses.
+    /// Resolver passwords are not checked after a wrong OTP, so the result reveals nothing about them.
     fn is_replay(
         &mut self,
         cx: &mut Context<'_>,

@@ -27,7 +27,7 @@ pub(super) enum CheckResult {
     Confirmed(StoredChallenge, String),
     /// The push is still pending or was declined earlier.
     Undecided(Option<StoredChallenge>),
-    /// The user declined on the phone with this request.
+    /// This request comes from the phone and declines the login.
     Declined {
         answered: StoredChallenge,
         reason: DeclineReason,
@@ -50,7 +50,7 @@ pub(super) struct CheckedToken {
 }
 
 impl CheckedToken {
-    /// Returns the rules of the token whose OTPs are checked.
+    /// Returns the rules used to verify the OTP. A forward token uses its target's rules.
     pub(super) fn otp_rules(&self) -> &'static dyn TokenRules {
         self.target.as_ref().map_or(&self.token, |target| &target.token).token_type.rules()
     }
@@ -65,7 +65,7 @@ pub(super) struct CandidateToken<'t> {
 }
 
 impl CandidateToken<'_> {
-    /// Returns the token whose OTPs are checked.
+    /// Returns the token that verifies the OTP: the forward target if there is one, otherwise this token.
     pub(super) fn otp_token(&self) -> &TokenV1 {
         self.target.as_ref().map_or(self.token, |target| &target.token)
     }

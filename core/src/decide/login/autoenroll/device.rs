@@ -76,7 +76,7 @@ pub(super) fn begin(
     Ok(verdict)
 }
 
-/// Returns the token whose link is still valid, so that retries by RADIUS clients or users send no second email.
+/// Returns the pending token if its enrollment link is still valid, so that a retried login sends no second email.
 fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
     let pending = pending_token(cx, user)?;
     let links = sessions::list_by_owner(cx, &user.owner);

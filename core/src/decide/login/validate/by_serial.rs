@@ -45,7 +45,7 @@ pub(super) fn find_by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial>
     }
 }
 
-/// Returns the serials that match a pattern, stopping early at a second owner.
+/// Returns the serials that match a pattern. Stops as soon as the matches have more than one owner.
 fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
     let prefix = pattern.split('*').next().unwrap_or_default();
     let mut serials = Vec::new();

@@ -83,7 +83,7 @@ fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -
     // Without a client and a time, these are the policies that apply from any address at any time.
     let subject = Subject { user: Some(identity), realm: Some(ADMIN_REALM), client: None, time: None };
     let lookup = Lookup { selection: Precedence::Lazy, ..Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name) };
-    // A policy that cannot be parsed fails the sign-in, so the password alone is not enough.
+    // An unparsable policy blocks the sign-in entirely, so it is not an MFA gap.
     let matches = policies.select(&lookup, &subject, &mut OwnResolverOnly).ok()?;
     let specificity = |found: &Match<'_>| (found.user, found.realm);
     let (on, off): (Vec<Match<'_>>, Vec<Match<'_>>) =

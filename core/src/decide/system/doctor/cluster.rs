@@ -65,7 +65,7 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
     findings
 }
 
-/// Checks the public URL rather than the listener, because a proxy may terminate TLS.
+/// Reports nodes whose public URL uses plain HTTP. The listener is not checked, because a proxy may terminate TLS.
 fn plain_http(nodes: &[NodeFacts]) -> Option<Finding> {
     let plain: Vec<(u64, &str)> =
         nodes.iter().filter_map(|node| Some((node.id, node.url.strip_prefix("http://")?))).collect();

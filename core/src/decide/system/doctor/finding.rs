@@ -4,7 +4,7 @@ use crate::settings::security;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin, PolicyName, RadiusClientName, RealmName, ResolverName, Serial};
 
-/// Expiry within this many days is serious, because the next check may not happen until after a holiday.
+/// A certificate that expires within this many days is a serious finding. The margin allows for holidays.
 const EXPIRY_SERIOUS_DAYS: i64 = 7;
 
 /// The urgency of a finding. More urgent values sort first.
@@ -27,24 +27,24 @@ pub enum Finding {
         risk: PolicyRisk,
         /// The actions that cause the risk, as written in the policy. May be `*`.
         actions: Vec<Box<str>>,
-        /// Whether the policy has no other actions, so that deleting it loses nothing else.
+        /// Whether the policy contains only these actions, and can therefore simply be deleted.
         has_no_other_actions: bool,
         /// Set if the policy also applies to users whose token is in another realm.
         shared: Option<SharedResolver>,
     },
-    /// No policy requires a second factor of these administrators from every address at all times.
+    /// These administrators are not covered by an MFA policy that applies to all addresses and times.
     AdminMfaMissing {
         administrators: Administrators,
-        /// An unused name for the policy that is missing.
+        /// A suggested name for the missing policy.
         new_policy: PolicyName,
     },
-    /// A policy overrides the one that requires a second factor of these administrators.
+    /// Another policy overrides the MFA policy for these administrators.
     AdminMfaOverridden {
         administrators: Administrators,
         policy: PolicyName,
     },
     AdminWithoutToken(Administrators),
-    /// A resolver in the realm of administrators failed to list its users.
+    /// A resolver in the admin realm failed to list its users.
     AdminsUnchecked(ResolverName),
     /// A setting that is enabled by default in new clusters is disabled.
     SafeDefaultOff {
@@ -56,7 +56,7 @@ pub enum Finding {
     UnsignedRadius(RadiusClientName),
     /// Tokens are waiting to be paired with LinOTP's app and have no pairing deadline.
     UnlimitedPairing(Tokens),
-    /// Assigned tokens are static passwords that never expire.
+    /// Users have static password tokens that never expire.
     StaticTokens(Tokens),
     /// Clients reach these nodes by plain HTTP.
     PlainHttp {
@@ -95,7 +95,7 @@ pub enum PolicyRisk {
     SelfservicePassOnNoToken,
     /// The policy allows self-service enrollment or assignment without `mfa_login`.
     EnrollmentWithoutMfa {
-        /// An unused name for the policy that is missing.
+        /// A suggested name for the missing policy.
         new_policy: PolicyName,
     },
     /// `fresh_factor=0`.

@@ -84,7 +84,7 @@ pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
 fn login_risks(policy: &Policy, items: &ActionMap) -> Vec<RiskyActions<'static>> {
     let mut risks = Vec::new();
     let passthru = authentication::PASSTHRU.name;
-    // The mere presence of this action enables it, so `*` does too.
+    // This action needs no value, so the wildcard action `*` also enables it.
     if policy.scope == Some(Scope::Authentication) && policy.grants(passthru) {
         let names_logins =
             policy.user().is_ok_and(|users| matches!(users.coverage(), UserCoverage::Logins(_)));
@@ -138,8 +138,8 @@ fn selfservice_risks<'a>(
     risks
 }
 
-/// Returns true if a self-service policy with `mfa_login` applies whenever `policy` does. Its users and realms do not
-/// limit it.
+/// Returns true if the `mfa_login` policy applies whenever `policy` does. Users and realms are not compared, because
+/// `mfa_login` ignores them.
 fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
     (has_any_client(mfa_login) || mfa_login.fields.client == policy.fields.client)
         && (has_any_time(mfa_login) || mfa_login.fields.time == policy.fields.time)

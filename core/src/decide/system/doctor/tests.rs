@@ -29,7 +29,7 @@ fn hardened() -> TestState {
     state
 }
 
-/// Returns the codes, with `!` after the serious ones.
+/// Formats the finding codes, appending `!` to those of serious findings.
 fn codes(findings: &[Finding]) -> String {
     let code = |finding: &Finding| match finding.severity() {
         Severity::Serious => format!("{}!", finding.code()),

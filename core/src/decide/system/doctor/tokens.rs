@@ -10,7 +10,7 @@ use crate::token::phone::pairing::PAIRING_UNTIL;
 use crate::token::push;
 use crate::token_info;
 
-/// A finding names at most this many tokens.
+/// Maximum number of serials listed in a finding.
 const SERIALS_MAX: usize = 20;
 
 const fn is_static(token_type: TokenType) -> bool {
@@ -44,7 +44,7 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
         }
     };
     state.tokens("", &mut |serial, _, head, _| {
-        // The replacement of a lost token is a password too, but it expires.
+        // Skip static passwords that expire, such as the temporary replacements for lost tokens.
         if is_static(head.token_type) && head.active && head.owner.is_some() && head.validity_end.is_none() {
             add(&mut passwords, serial);
         }

@@ -29,7 +29,7 @@ pub enum PolicyUpdateOutcome {
     Conflict(Option<Arc<Policy>>),
 }
 
-/// Compares ignoring line endings, which browsers rewrite.
+/// Returns true if the texts are equal apart from line endings, which browsers rewrite.
 fn is_same(one: &str, other: &str) -> bool {
     one.replace("\r\n", "\n") == other.replace("\r\n", "\n")
 }

@@ -17,18 +17,17 @@ use crate::policy::{Policy, PolicyChanges, Scope, Subject, import_export};
 use crate::user::PolicyName;
 use crate::user_input::composed;
 
-/// Evaluates the policies for a hypothetical request made now. Empty parameters are treated as missing and not
-/// compared.
+/// Evaluates the policies for a hypothetical request at the current time. Empty parameters are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExplainPolicy {
     pub scope: Option<String>,
     pub action: Option<String>,
-    /// A user, or an administrator in administrator scopes.
+    /// The user's login, or the administrator's if the scope applies to administrators.
     pub user: Option<String>,
     /// The user's realm. In scope `admin`, the realm being acted on.
     pub realm: Option<String>,
     pub client: Option<String>,
-    /// Unsaved policies in the import file format, overlaid on the stored ones by name.
+    /// Unsaved policies in the import file format. Each overrides the stored policy of the same name.
     ///
     /// Requires permission to write policies, because conditions can be used to probe any user attribute.
     pub draft: Option<String>,
@@ -70,7 +69,7 @@ pub(super) fn explain_action(
 }
 
 impl Request for ExplainPolicy {
-    /// All policies of the scope that have the action, inactive ones included, ordered by name.
+    /// All active and inactive policies in the scope that set the action, ordered by name.
     type Reply = Vec<PolicyExplanation>;
     const NEEDS_READ_BARRIER: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);

@@ -32,7 +32,7 @@ pub struct PreviewPolicy {
     pub policy: SetPolicy,
     /// Whether the name must be unused.
     pub is_new: bool,
-    /// A user, or an administrator in administrator scopes. If empty, only the policy itself is checked.
+    /// The user or administrator to preview the policy for. If empty, only the policy itself is checked.
     pub user: String,
     pub client: Option<IpAddr>,
 }
@@ -68,7 +68,7 @@ pub struct ActionEffect {
 pub struct PolicyImpact {
     /// Number of token owners in the policy's realms, capped if the policy lists individual logins.
     pub owners: usize,
-    /// Whether the policy applies to all of them, at any time and from any address.
+    /// Whether the policy applies to all of those owners, at any time and from any address.
     pub applies_to_all: bool,
     /// Whether the policy also affects users without a token, who are not counted.
     pub affects_tokenless_users: bool,

@@ -73,7 +73,7 @@ pub enum PolicyCheckResult {
     Policies(Vec<Arc<Policy>>),
 }
 
-/// `system/getPolicyDef`: the actions of all scopes, or of one.
+/// `system/getPolicyDef`: lists the available actions, optionally for a single scope.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetPolicyDef {
     pub scope: Option<String>,
@@ -225,7 +225,7 @@ impl Request for CheckPolicy {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum SubjectUser<'a> {
     User(&'a KnownUser),
-    /// A local administrator, whose login is never split.
+    /// A local administrator. The login is not split into user and realm.
     Administrator,
     Unknown,
 }

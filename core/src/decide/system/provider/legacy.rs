@@ -17,7 +17,7 @@ use crate::user::{ProviderName, SettingKey};
 
 const NAME: &str = "imported_default";
 
-/// The channels that had a single provider.
+/// The channels that support the legacy single-provider settings.
 const CHANNELS: [Channel; 2] = [Channel::Sms, Channel::Email];
 
 /// Timeout in seconds, equal to the total budget for delivering a message. LinOTP uses the OTP's validity period of
@@ -91,7 +91,7 @@ fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), 
 
 fn set_config(cx: &mut Context<'_>, channel: Channel, config: &str) -> Result<(), Stop> {
     let stored = provider_params(channel).stored(cx)?;
-    // Forms resubmit the displayed value, which means no change.
+    // Forms resubmit the displayed ciphertext, so treat it as unchanged.
     if config.is_empty() || stored.as_ref().is_some_and(|stored| ciphertext(&stored.config) == config) {
         return Ok(());
     }

@@ -71,7 +71,7 @@ pub(super) struct Limits<'a> {
 }
 
 impl<'a> Limits<'a> {
-    /// Creates a tracker that also counts the unstored tokens in `before`.
+    /// Creates a tracker. `before` holds tokens from earlier batches that count toward the limits but are not stored.
     pub(super) fn new(cx: &mut Context<'_>, before: &'a AddedTokens) -> Self {
         let has_policies = cx.view.configuration().policies.has_active(Scope::Enrollment);
         let (existing, owned) = (BTreeMap::new(), BTreeMap::new());

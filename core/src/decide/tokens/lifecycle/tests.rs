@@ -95,7 +95,7 @@ fn enable_and_disable_count_the_selected_tokens() {
         let selection = selection(serial, user);
         let off = SetActive { selection: selection.clone(), active: false };
         assert_eq!(state.run(&off), disabled, "disable {serial} {user}");
-        // Again: tokens that are already in that state count as well.
+        // Repeating the request gives the same count, because already disabled tokens are included.
         assert_eq!(state.run(&off), disabled, "disable {serial} {user}");
         assert_eq!(state.run(&SetActive { selection, active: true }), enabled, "enable {serial} {user}");
     }

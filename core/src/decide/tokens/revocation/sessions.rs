@@ -12,8 +12,8 @@ use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
 use crate::record::{IndexKey, Key, Record, SessionStage, SessionV1, TokenV1};
 use crate::user::{Owner, Serial};
 
-/// Maximum number of users for whom having no sessions is recorded as a precondition. More would not fit in a log entry
-/// together with their tokens.
+/// Maximum number of "this user has no sessions" preconditions per transaction. The limit keeps the transaction small
+/// enough for one log entry.
 const PRECONDITIONS_MAX: usize = 4000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub struct SignOutSummary {
     /// The number of sessions in the portal and at `/userservice`.
     pub sessions: u32,
     pub links: u32,
-    /// Whether the user can be an administrator, and was signed out as one too.
+    /// Whether the user's admin sessions were also ended.
     pub administrator: bool,
 }
 

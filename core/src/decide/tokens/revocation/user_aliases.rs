@@ -46,7 +46,7 @@ pub(super) fn add_aliases(
     Ok(owners)
 }
 
-/// Returns true if the owner may have a session. With `is_recorded`, a concurrent sign-in causes a conflict.
+/// Returns true if the owner may have a session. If `is_recorded` is set, the read becomes a precondition.
 fn may_have_session(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> bool {
     let index = IndexKey::SessionsOfOwner(owner.clone());
     let has_sessions = cx.view.unrecorded().index_len(&index) > 0;

@@ -21,7 +21,7 @@ pub(super) struct RealmFilter(Option<Vec<RealmPart>>);
 
 enum RealmPart {
     None,
-    /// One realm; most filters are of this kind.
+    /// An exact realm name, which is the most common filter.
     Name(String),
     Pattern(String),
 }
@@ -81,7 +81,7 @@ impl RealmFilter {
 /// Shell-style pattern: `*` matches any text, `?` any one character.
 fn shell_match(pattern: &str, text: &str) -> bool {
     let (mut pattern, mut text) = (pattern.chars(), text.chars());
-    // Where to continue after the last `*` if what follows it does not match here.
+    // The position to backtrack to if the pattern after the last `*` fails to match.
     let mut retry = None;
     loop {
         match (pattern.next(), text.clone().next()) {
@@ -109,8 +109,7 @@ pub(super) enum TextFilter {
     Substring(SubstringSearch),
 }
 
-/// A substring search across several fields. Types and resolvers are shared by many tokens, so they are matched up
-/// front.
+/// A substring search across several fields. Many tokens share a type or resolver, so those matches are precomputed.
 pub(super) struct SubstringSearch {
     /// The search string in lower case.
     text: String,

@@ -76,7 +76,7 @@ pub struct RowUser {
     pub fields: Vec<(String, String)>,
 }
 
-/// The token info as one JSON object, combining configured values with those updated by logins.
+/// The token info as one JSON object. Combines the token's settings with the values that change on login.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InfoView(pub TokenInfo);
 

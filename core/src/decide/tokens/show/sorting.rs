@@ -91,7 +91,7 @@ impl SortBy {
     }
 }
 
-/// Moves the page's tokens into `range`, sorted. The candidates must be ordered by serial.
+/// Partially sorts the candidates so that `range` holds the requested page. The input must be ordered by serial.
 pub(super) fn sort_page(
     configuration: &Configuration,
     found: &mut [Candidate<'_>],

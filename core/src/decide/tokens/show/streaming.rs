@@ -121,7 +121,7 @@ mod tests {
     use crate::facts::Question;
     use crate::test_state::TestState;
 
-    /// Creates more owners in `staff` than are looked up by ID, and a few in `guests`.
+    /// Creates a state with a few owners in `guests`, and too many in `staff` to look them up by ID.
     fn state() -> TestState {
         let mut state = TestState::with_users();
         for number in 0..IDS_MAX + 200 {

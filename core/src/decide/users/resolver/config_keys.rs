@@ -99,7 +99,7 @@ impl ResolverField {
         Ok(())
     }
 
-    /// Returns the definition so far, including what this request has already written.
+    /// Returns the resolver's current definition, including fields written earlier in this request.
     fn definition(&self, cx: &mut Context<'_>) -> Result<Option<Arc<ResolverV1>>, Stop> {
         if self.name.as_str() == LOCAL_ADMIN_RESOLVER {
             return Err(self.refusal("the resolver of the local administrators cannot be changed"));

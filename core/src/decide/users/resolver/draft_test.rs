@@ -14,14 +14,14 @@ use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
-/// The name used for drafts. It is too short to be valid, so a test never affects a stored resolver's connections.
+/// The resolver name for drafts. No stored resolver can have such a short name, so their connections are unaffected.
 const NAME: &str = "new";
 const SAMPLE_SIZE: usize = 5;
 const SERVER_PARAMETERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
 
-/// Lists users with an unsaved definition, given as for `system/setResolver` except that the name is optional.
+/// Lists the users of an unsaved resolver. Takes the parameters of `system/setResolver`, but the name is optional.
 ///
-/// As when saving, a stored secret is reused only if its destination is unchanged.
+/// A stored password is reused only if it would be sent to the same server, just as when saving a resolver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TestResolverDraft(pub SetResolver);
 
@@ -157,7 +157,7 @@ mod tests {
         assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
     }
 
-    /// Otherwise a wrong certificate in a draft would make the node back off from the production server.
+    /// Without the probe, a wrong certificate in a draft would make the node back off from the production server.
     #[test]
     fn failed_draft_probes_resolvers_on_the_same_server() {
         let mut state = TestState::with_users();

@@ -75,7 +75,7 @@ pub(super) fn map_user_ids(
     from: &ResolverRef,
     to: &ResolverRef,
 ) -> Result<UserIdMap, Stop> {
-    // Run one at a time, because the request holds two full user lists and then thousands of tokens in memory.
+    // Limit concurrency, because each request holds two full user lists and thousands of tokens in memory.
     cx.acquire_permit(LongList::Tokens, None)?;
     let mut all = Vec::new();
     for resolver in [from, to] {

@@ -24,7 +24,7 @@ pub(super) fn field_type(kind: ResolverKind, parameter: &str) -> Option<FieldTyp
 /// Returns the parameters that determine where a secret is sent. Changing one requires resubmitting the secret, so that
 /// it cannot be redirected to an attacker's server.
 ///
-/// `Connect` and `conParams` can do the same, and `Where` can query other tables; LinOTP does not protect these.
+/// Unlike in LinOTP, this includes `Connect` and `conParams` (can change the server) and `Where` (can read any table).
 pub(super) const fn destination_parameters(kind: ResolverKind) -> &'static [&'static str] {
     match kind {
         ResolverKind::Passwd => &["fileName"],
@@ -35,7 +35,7 @@ pub(super) const fn destination_parameters(kind: ResolverKind) -> &'static [&'st
     }
 }
 
-/// The parameters that control TLS. Weakening it exposes a secret just as redirecting it does.
+/// The TLS parameters. Weakening TLS can leak a secret, so changing them is treated like changing the server.
 const TLS_PARAMETERS: [&str; 5] =
     ["EnforceTLS", "only_trusted_certs", "CACERTIFICATE", "conParams", "Connect"];
 
@@ -49,7 +49,7 @@ pub(super) fn changes_tls<'a>(old: &ResolverV1, new: impl Fn(&str) -> &'a str) -
     })
 }
 
-/// Returns the parameter that names the account for a secret. Without an account there is no secret.
+/// Returns the parameter that holds the account name. If it is empty, access is anonymous and needs no password.
 fn account_parameter(kind: ResolverKind) -> &'static str {
     by_role(fields(kind), Role::Account).map_or("", |field| field.key)
 }
@@ -152,7 +152,7 @@ impl ParameterReader<'_> {
             && previous.name == self.name
             && constant_time_eq(stored.expose().as_bytes(), secret.expose().as_bytes())
         {
-            // Re-encrypting would look like a change.
+            // Keep the stored ciphertext. A new one would differ and make the definition appear modified.
             return Ok((*sealed).clone());
         }
         let identity = secret_identity(self.name, parameter);

@@ -34,7 +34,7 @@ pub struct SetResolver {
 impl Request for SetResolver {
     type Reply = ();
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
-    /// A rename scans and rewrites tokens.
+    /// Needs up-to-date state, because renaming a resolver scans and rewrites tokens.
     const NEEDS_READ_BARRIER: bool = true;
     /// Changing the user ID attribute requires listing all users.
     const SLOW: bool = true;

@@ -193,7 +193,7 @@ fn import_can_remove_all_users() {
     assert_eq!(differences.deleted, BTreeMap::from([("1".to_owned(), "hans".to_owned())]));
 }
 
-/// Otherwise the user would lose their tokens, which are tied to the ID.
+/// Tokens are tied to the user ID, so importing a mangled ID would make the user lose them.
 #[test]
 fn an_import_refuses_ids_that_a_spreadsheet_has_changed() {
     let import = |id: &str| {
@@ -378,7 +378,7 @@ fn password_is_kept_only_for_the_same_destination() {
     assert_eq!(state.run(&ldap("corp", "", &[none])), Err(Refusal::MissingParameter("BINDPW")));
 }
 
-/// Scripts repeat the same settings, which must not drop caches and connections.
+/// Scripts often resend the same settings. Doing so must not reset caches and connections.
 #[test]
 fn unchanged_definition_is_not_rewritten() {
     let mut state = TestState::with_users();
@@ -443,7 +443,7 @@ fn migration_moves_tokens_of_shared_logins() {
     for (from, to) in [("staff", "missing"), ("", "guests"), ("staff", "staff")] {
         assert!(matches!(state.run(&migrate(from, to)), Err(Refusal::Other(_))), "{from} {to}");
     }
-    // An unavailable resolver must not look like one without users.
+    // An unavailable resolver must not be mistaken for an empty one.
     state.unavailable.insert(TestState::spec("guests"));
     assert!(matches!(state.run(&migrate("guests", "staff")), Err(Refusal::Other(_))));
 }
@@ -505,7 +505,7 @@ fn changing_the_destination_clears_the_password() {
     for (fields, password) in [
         (&[("LDAPURI", "ldap://evil.example")][..], None),
         (&[("LDAPURI", "ldap://new.example"), ("BINDPW", "neu")], Some("neu")),
-        // Anyone who knows the password may send it elsewhere.
+        // The password is stored if it is resubmitted along with the new server.
         (&[("LDAPURI", "ldap://new.example"), ("BINDPW", "geheim")], Some("geheim")),
         (&[("LDAPURI", "ldap://a.example, ldaps://b.example"), ("BINDPW", "")], Some("geheim")),
         (&[("SIZELIMIT", "10")], Some("geheim")),

@@ -123,7 +123,7 @@ fn range(position: usize, unit: &Unit, text: &str, from: u64, to: u64) -> Result
     if position == WEEKDAY && (from, to) == (min, SUNDAY) {
         return Ok(span(min, max));
     }
-    // `0-24` is commonly used for all hours and has always worked.
+    // Tolerate ranges that are off by one, because `0-24` is commonly used to mean all hours.
     let is_one_too_long = from.saturating_add(1) >= min && to <= max + 1 && from <= max && to >= min;
     if from <= to && is_one_too_long && position != WEEKDAY && position != YEAR {
         return Ok(text.to_owned());

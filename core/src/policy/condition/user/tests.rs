@@ -143,7 +143,7 @@ fn logins_may_be_addresses() {
     check("*, !a@b.c", &identity("a", "r1", "res1"), WILDCARD);
 }
 
-/// LDAP also finds HANS as `hans`, so policies must apply however the login is spelled.
+/// LDAP treats `HANS` and `hans` as the same user, so policies must match the login regardless of case.
 #[test]
 fn case_sensitivity_follows_resolver() {
     let entry = UserEntry::new("1".into(), "HANS".to_owned(), std::collections::BTreeMap::new());

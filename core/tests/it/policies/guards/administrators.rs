@@ -3,7 +3,7 @@
 use super::*;
 use crate::policies::site::{O, answer, pin_and_otp, request};
 
-/// Hans is an administrator whose token `H1` is in this realm.
+/// Creates a site where hans is an administrator and has token `H1` in `realm`.
 fn with_token_in(realm: &str) -> Site {
     let mut site = site();
     site.state.add_realm(ADMINS, &["res1"]);

@@ -1,4 +1,4 @@
-//! A challenge belongs to one login.
+//! Tests that a challenge can complete only the login that triggered it.
 
 use tessera_core::decide::login::privacyidea::PollTransaction;
 use tessera_core::decide::login::validate::CheckSerial;

@@ -1,4 +1,4 @@
-//! Rules for users without a token do not apply to a person who has one somewhere.
+//! Policies for users without a token must not apply to a user who has a token in another realm or resolver.
 
 use tessera_core::decide::selfservice::account::{ListTokens, ShowAccount};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};

@@ -15,7 +15,7 @@ pub(crate) enum StateComparison {
     SingleNode,
     /// No comparison has run since startup.
     Unknown,
-    /// The nodes match and are compared automatically at this interval.
+    /// All nodes have the same data. Holds the interval between automatic comparisons.
     Consistent(Duration),
     Diverged,
 }

@@ -15,7 +15,7 @@ use crate::admin::cluster::view::QuorumStatus;
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
 
-/// A node that lags by fewer entries counts as in sync, because under load some entries are always in flight.
+/// A node is shown as in sync if it lags by fewer log entries than this. Some lag is normal under load.
 const SYNC_LAG_THRESHOLD: u64 = 100;
 
 pub(crate) struct ClusterView {

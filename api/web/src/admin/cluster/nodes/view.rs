@@ -29,7 +29,7 @@ pub(crate) enum State {
 pub(crate) enum Removal {
     Possible,
     LastVoter,
-    /// Removal would lose the quorum because these nodes are unreachable.
+    /// Removing the node would leave the cluster without a quorum, because the listed nodes are unreachable.
     LosesQuorum(Vec<u64>),
 }
 

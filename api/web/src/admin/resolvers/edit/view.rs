@@ -152,7 +152,7 @@ impl ResolverForm<'_> {
     }
 }
 
-/// Renders a menu that always includes the stored value.
+/// Renders a dropdown, adding the stored value if it is not among `choices`.
 fn menu(language: Language, name: &str, choices: &[&str], stored: &str) -> Markup {
     let label = |value| match (name, value) {
         ("EnforceTLS", "False") => {

@@ -146,7 +146,7 @@ impl Thief {
         );
     }
 
-    /// Opens a challenge as the other hans, then answers it through a client that expects the default realm's hans.
+    /// Triggers a challenge for the thief's own "hans" account, then tries to use it to log in as the real hans.
     fn use_same_name_account(&mut self, world: &mut World) {
         let (entry, Some(code)) = (world.pick(&LOGINS), OTPS.get(self.counter)) else { return };
         let opened =
