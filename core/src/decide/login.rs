@@ -22,3 +22,5 @@ pub mod transaction;
 pub mod u2f_facets;
 pub mod validate;
 pub(crate) mod without_pin;
+mod check_request;
+mod verdict;

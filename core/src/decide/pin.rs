@@ -297,6 +297,21 @@ impl<'a> PinCheck<'a> {
     }
 }
 
+/// Verifies the user's password. An empty password always fails, because directories treat it as an anonymous bind.
+pub(crate) fn verify_password(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    submitted: Option<&SecretText>,
+) -> Result<bool, Stop> {
+    let Some(password) = submitted.filter(|password| !password.expose().is_empty()) else { return Ok(false) };
+    if is_unreadable(cx, password.expose()) {
+        return Ok(false);
+    }
+    let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
+    let (user_id, password) = (user.owner.user_id.clone(), password.clone());
+    cx.ask_bool(Question::CheckPassword { resolver, user_id, password })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,10 +3,10 @@
 //!
 //! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
 
-use super::attempt::LoginInput;
+use super::attempt::{LoginInput, check_unless_garbled};
 use super::authorize::{LoginUser, may_log_in, restrict_token};
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::validate::{Verdict, check_unless_garbled};
+use super::verdict::{Verdict};
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};

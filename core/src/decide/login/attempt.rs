@@ -32,16 +32,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::expired_tokens::retire;
-use super::validate::{UsedToken, Verdict};
+use super::verdict::{UsedToken, Verdict};
+use crate::user_input::is_garbled;
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
+use crate::decide::pin::{is_unreadable, PinCheck, Split};
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account_status;
-use crate::decide::pin::{PinCheck, Split};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
@@ -525,4 +526,26 @@ impl<'a> TokenChecker<'a> {
             _ => Ok(false),
         }
     }
+}
+
+/// Checks a login against the tokens. Input with encoding errors is rejected, unless the policy ignores the PIN.
+pub(crate) fn check_unless_garbled(
+    cx: &mut Context<'_>,
+    login: LoginInput<'_>,
+    serials: &[Serial],
+) -> Result<Verdict, Stop> {
+    if is_garbled(login.submitted.expose())
+        && login.pin_mode(cx, serials)? != OtpPinMode::IgnorePin
+        && is_unreadable(cx, login.submitted.expose())
+    {
+        cx.note_failure(FailureReason::UnreadableInput);
+        return Ok(Verdict::default());
+    }
+    check_tokens(cx, login, serials)
+}
+
+pub(crate) fn accept_with_detail(cx: &mut Context<'_>, rule: &str) -> Verdict {
+    append_audit_detail(cx, rule);
+    cx.audit.success = true;
+    Verdict { accepted: true, ..Verdict::default() }
 }

@@ -7,7 +7,8 @@ use data_encoding::HEXLOWER;
 
 use super::attempt::append_audit_detail;
 use super::idempotency::fingerprint;
-use super::validate::{Check, UsedToken, Verdict};
+use super::check_request::{Check};
+use super::verdict::{UsedToken, Verdict};
 use super::without_pin::{effective_token, is_usable_by};
 use crate::context::{Context, RADIUS_CLIENTS_LEVEL, format_level};
 use crate::decide::auth_context::{AuthContext, LoginSource};

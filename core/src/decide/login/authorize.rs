@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::validate::{UsedToken, Verdict};
+use super::verdict::{UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
+pub use super::verdict::{LoginDetail, SuccessDetail};
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, origin};
@@ -26,49 +27,6 @@ use crate::policy::{Identity, Scope};
 use crate::record::EntryPoint;
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
-
-/// Extra login details for the client. Stored as JSON with the reply to an idempotent request.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LoginDetail {
-    Success(SuccessDetail),
-    /// The failure reason, as written to the audit log.
-    Failure(String),
-    /// The JSON object returned by the upstream server that handled the login.
-    Remote(String),
-}
-
-impl LoginDetail {
-    /// Parses the reason from the message of a [`Self::Failure`].
-    #[must_use]
-    pub fn failure_reason(&self) -> Option<FailureReason> {
-        let Self::Failure(sentence) = self else { return None };
-        FailureReason::from_detail(sentence)
-    }
-
-    /// Returns the transaction id and prompt if the upstream server issued a challenge.
-    #[must_use]
-    pub fn remote_challenge(&self) -> Option<(String, String)> {
-        let Self::Remote(text) = self else { return None };
-        let detail: serde_json::Value = serde_json::from_str(text).ok()?;
-        let field = |name: &str| Some(detail.get(name)?.as_str()?.to_owned()).filter(|text| !text.is_empty());
-        Some((
-            field("transactionid").or_else(|| field("transaction_id"))?,
-            field("message").unwrap_or_default(),
-        ))
-    }
-}
-
-/// The fields of `detail` after a successful login.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SuccessDetail {
-    /// The user's realm, as spelled in the request.
-    pub realm: Option<String>,
-    /// The user's attributes from the resolver. Empty values are `None`.
-    pub user: Option<BTreeMap<String, Option<String>>>,
-    pub is_admin: Option<bool>,
-    pub token_type: Option<String>,
-    pub serial: Option<String>,
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LoginUser {

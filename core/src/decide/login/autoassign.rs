@@ -4,17 +4,17 @@
 //! the user's lack of tokens, the realm's token index and the assigned token itself, so two users cannot get the same
 //! token.
 
-use crate::decide::login::validate::UsedToken;
+use crate::decide::login::verdict::{UsedToken};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::attempt::append_audit_detail;
 use super::token_ownership::Enrollment;
-use super::tokenless_user::verify_password;
-use super::validate::{Check, Verdict};
+use crate::decide::pin::{verify_password, Split, store_pin};
+use super::check_request::{Check};
+use super::verdict::{Verdict};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
-use crate::decide::pin::{Split, store_pin};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};

@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::append_audit_detail;
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::tokenless_user::verify_password;
-use super::validate::{Check, UsedToken, Verdict};
+use crate::decide::pin::verify_password;
+use super::check_request::{Check};
+use super::verdict::{UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;

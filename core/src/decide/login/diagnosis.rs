@@ -6,7 +6,7 @@ use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::forward_server::is_forwarded;
 use super::token_ownership::Enrollment;
 use super::tokenless_user::rules_without_token;
-use super::validate::UsedToken;
+use super::verdict::{UsedToken};
 use crate::context::{Context, Request};
 use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};

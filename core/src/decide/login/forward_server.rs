@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::attempt::append_audit_detail;
-use super::authorize::LoginDetail;
-use super::validate::{Check, Verdict};
+use super::verdict::{LoginDetail, Verdict};
+use super::check_request::{Check};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;

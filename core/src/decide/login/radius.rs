@@ -1,8 +1,9 @@
 //! RADIUS logins and their responses.
 
-use super::authorize::{LoginDetail, LoginUser};
+use super::verdict::{LoginDetail, Verdict};
+use super::authorize::{LoginUser};
 use super::idempotency::with_idempotency;
-use super::validate::{Check, Verdict};
+use super::check_request::{Check};
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::audit::reason::FailureReason;

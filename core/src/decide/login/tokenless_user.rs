@@ -2,12 +2,14 @@
 
 use super::forward_server::try_forward_without_token;
 use super::token_ownership::TokenOwnership;
-use super::validate::{Check, Verdict, accept_with_detail};
+use super::check_request::{Check};
+use super::verdict::{Verdict};
+use super::attempt::{accept_with_detail};
 use super::{autoassign, autoenroll};
 use crate::audit::reason::FailureReason;
+use crate::decide::pin::{verify_password, is_unreadable};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
-use crate::decide::pin::is_unreadable;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::facts::Question;
@@ -128,17 +130,3 @@ pub(super) fn rules_without_token(
     Ok(rules)
 }
 
-/// Verifies the user's password. An empty password always fails, because directories treat it as an anonymous bind.
-pub(crate) fn verify_password(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    submitted: Option<&SecretText>,
-) -> Result<bool, Stop> {
-    let Some(password) = submitted.filter(|password| !password.expose().is_empty()) else { return Ok(false) };
-    if is_unreadable(cx, password.expose()) {
-        return Ok(false);
-    }
-    let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
-    let (user_id, password) = (user.owner.user_id.clone(), password.clone());
-    cx.ask_bool(Question::CheckPassword { resolver, user_id, password })
-}

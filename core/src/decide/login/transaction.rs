@@ -5,14 +5,15 @@
 
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account_status;
-use crate::decide::login::validate::UsedToken;
+use crate::decide::login::verdict::{UsedToken};
 use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
-use super::attempt::LoginInput;
-use super::authorize::{LoginDetail, LoginUser, add_detail};
+use super::attempt::{LoginInput, check_unless_garbled};
+use super::verdict::{LoginDetail, Verdict};
+use super::authorize::{LoginUser, add_detail};
 use super::offline;
-use super::validate::{Verdict, check_unless_garbled, filter_by_type};
+use super::validate::{filter_by_type};
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};

@@ -14,14 +14,17 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use self::by_serial::find_by_serial;
-use super::attempt::{LoginInput, append_audit_detail, check_tokens, trigger};
+use super::attempt::{LoginInput, append_audit_detail, check_tokens, trigger, accept_with_detail, check_unless_garbled};
 use super::auth_cache::CacheSlot;
-use super::authorize::{LoginDetail, LoginUser, add_detail, may_log_in, restrict_token};
+use super::verdict::{LoginDetail};
+use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
 use super::forward_server::try_forward;
 use super::idempotency::with_idempotency;
 use super::offline::OfflineData;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::{autoassign, tokenless_user};
+pub use super::check_request::Check;
+pub use super::verdict::{UsedToken, Verdict};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, CallingStation, LoginSource};
 use crate::decide::pin::is_unreadable;
@@ -37,29 +40,6 @@ use crate::secret::SecretText;
 use crate::token::parse_push_prompt;
 use crate::user::{Owner, Serial, TransactionId};
 use crate::user_input::is_garbled;
-
-/// `validate/check` and related endpoints: authenticates a user.
-#[derive(Clone, Debug, Default)]
-pub struct Check {
-    /// The user. If absent, `serial` must identify the token.
-    pub user: UserParams,
-    /// The submitted credential. A missing one is treated as wrong.
-    pub pass: Option<SecretText>,
-    /// Restricts the check to this token, which must belong to the user. Without a user, `*` is a wildcard, but all
-    /// matches must have the same owner.
-    pub serial: Option<String>,
-    /// Restricts the check to this token type (case-insensitive).
-    pub token_type: Option<String>,
-    /// The challenge being answered (`state`, or else `transactionid`).
-    pub transaction_id: Option<String>,
-    /// Whether to report the PIN and OTP lengths (`auth_info=true`, case-insensitive).
-    pub auth_info: bool,
-    /// All remaining parameters, which are passed to the token type.
-    pub options: BTreeMap<String, String>,
-    /// `Idempotency-Key`: a retry with the same key gets the same reply.
-    pub idempotency_key: Option<String>,
-    pub source: LoginSource,
-}
 
 /// `validate/samlcheck`: a check that also returns the user's attributes.
 #[derive(Clone, Debug, Default)]
@@ -80,83 +60,6 @@ const SAML_ATTRIBUTES: [&str; 5] = ["surname", "mobile", "phone", "givenname", "
 /// `pass`, only triggers a challenge.
 #[derive(Clone, Debug, Default)]
 pub struct CheckSerial(pub Check);
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UsedToken {
-    pub serial: Serial,
-    pub token_type: TokenType,
-}
-
-impl UsedToken {
-    /// Creates a `UsedToken` and records its serial and type in the audit row.
-    pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType) -> Self {
-        cx.audit.serial = serial.as_str().into();
-        cx.audit.token_type = token_type.stored_name().into();
-        Self { serial: serial.clone(), token_type }
-    }
-}
-
-/// The result of a check: `result.value` and the contents of `detail`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Verdict {
-    pub accepted: bool,
-    /// `detail.auth_info`: `pin_length` and `otp_length` in characters, in the order they were sent.
-    pub auth_info: Option<Vec<(String, u32)>>,
-    /// The challenges that were triggered. If set, `accepted` is false.
-    pub challenge: Option<ChallengeReply>,
-    pub declined: bool,
-    /// A warning to show after a successful login, for example that few recovery codes are left.
-    pub warning: Option<String>,
-    /// `detail.offline`, if the client asked for it.
-    pub offline: Option<OfflineData>,
-    /// Attribute names and values for a RADIUS Access-Accept.
-    pub attributes: Vec<(String, String)>,
-    /// How long to hold the request for a push response, in seconds.
-    pub wait: Option<u64>,
-    pub detail: Option<LoginDetail>,
-    /// The token involved, if there is exactly one. Cleared when the details are added.
-    pub token: Option<UsedToken>,
-}
-
-impl Verdict {
-    #[must_use]
-    pub fn challenges(&self) -> &[ChallengedToken] {
-        self.challenge.as_ref().map_or(&[], ChallengeReply::tokens)
-    }
-
-    /// Returns the push challenge to wait for, and the timeout in seconds.
-    #[must_use]
-    pub fn awaited_push(&self) -> Option<(&ChallengedToken, u64)> {
-        self.tap_challenge().zip(self.wait)
-    }
-
-    /// Returns a push challenge that the user can approve with a single tap. Other kinds cannot be awaited, because the
-    /// user must first see the letter or prompt in the reply.
-    fn tap_challenge(&self) -> Option<&ChallengedToken> {
-        let is_tap = |token: &&ChallengedToken| {
-            token.effective_type() == Some(TokenType::Push)
-                && parse_push_prompt(&token.message) == ("", false)
-        };
-        self.challenges().iter().find(is_tap)
-    }
-
-    /// Removes a challenge whose message could not be delivered.
-    #[must_use]
-    pub(crate) fn without_challenge(mut self, challenge: &TransactionId) -> Self {
-        self.challenge = match self.challenge {
-            Some(ChallengeReply::One(only)) if only.transaction_id == *challenge => None,
-            Some(ChallengeReply::Several { transaction_id, mut challenges }) => {
-                challenges.retain(|other| other.transaction_id != *challenge);
-                (!challenges.is_empty()).then_some(ChallengeReply::Several { transaction_id, challenges })
-            }
-            other => other,
-        };
-        if let (None, Some(LoginDetail::Failure(reason))) = (&self.challenge, &mut self.detail) {
-            NOT_SENT.clone_into(reason);
-        }
-        self
-    }
-}
 
 /// `validate/ok` and `validate/fail`: return a fixed result and are audited like any other call.
 #[derive(Clone, Copy, Debug)]
@@ -427,22 +330,6 @@ impl CheckSerial {
     }
 }
 
-/// Checks a login against the tokens. Input with encoding errors is rejected, unless the policy ignores the PIN.
-pub(crate) fn check_unless_garbled(
-    cx: &mut Context<'_>,
-    login: LoginInput<'_>,
-    serials: &[Serial],
-) -> Result<Verdict, Stop> {
-    if is_garbled(login.submitted.expose())
-        && login.pin_mode(cx, serials)? != OtpPinMode::IgnorePin
-        && is_unreadable(cx, login.submitted.expose())
-    {
-        cx.note_failure(FailureReason::UnreadableInput);
-        return Ok(Verdict::default());
-    }
-    check_tokens(cx, login, serials)
-}
-
 /// Returns the user's only token. The reason for a failure goes only to the audit log, to prevent user enumeration.
 fn only_token(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Option<Serial>, Stop> {
     let problem = match resolution {
@@ -469,12 +356,6 @@ fn handle_unknown_user(cx: &mut Context<'_>, params: &UserParams, user: &Request
     }
     cx.note_failure(FailureReason::UnknownUser);
     Verdict::default()
-}
-
-pub(crate) fn accept_with_detail(cx: &mut Context<'_>, rule: &str) -> Verdict {
-    append_audit_detail(cx, rule);
-    cx.audit.success = true;
-    Verdict { accepted: true, ..Verdict::default() }
 }
 
 pub(super) fn filter_by_type(cx: &mut Context<'_>, serials: &mut Vec<Serial>, requested: Option<&str>) {

@@ -9,7 +9,7 @@ use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, iden
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
-use crate::decide::login::tokenless_user::verify_password;
+use crate::decide::pin::verify_password;
 use crate::decide::login::validate::Check;
 use crate::decide::login::without_pin;
 use crate::decide::policy_lookup::PolicyTarget;

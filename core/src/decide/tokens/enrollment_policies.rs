@@ -290,3 +290,20 @@ pub(crate) fn app_labels(
     };
     Ok((issuer, account))
 }
+
+/// Checks realm limits for tokens about to be enabled. Tokens that are already enabled are skipped.
+pub(super) fn check_enable_limits(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
+    let mut incoming: BTreeMap<RealmName, BTreeSet<Serial>> = BTreeMap::new();
+    for serial in serials {
+        let Some(token) = cx.view.token(serial).filter(|token| !token.active) else { continue };
+        for realm in &token.realms {
+            incoming.entry(realm.clone()).or_default().insert(serial.clone());
+        }
+    }
+    for (realm, tokens) in &incoming {
+        let Some(token) = tokens.first().and_then(|serial| cx.view.token(serial)) else { continue };
+        let policy_scope = EnrollmentScope::for_token(cx, &token)?;
+        check_realm_limits(cx, &policy_scope, tokens, std::slice::from_ref(realm))?;
+    }
+    Ok(())
+}

@@ -5,9 +5,7 @@ use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::{Refusal, Stop, required};
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::enrollment_policies::{
-    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, random_pin, stored_pin,
-};
+use super::enrollment_policies::{EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, random_pin, stored_pin, check_enable_limits};
 use super::revocation::user::block;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::verify_enrollment::activate;
@@ -267,23 +265,6 @@ pub(crate) fn check_assignment_limits(
     }
     check_owner_limits(cx, policy_scope, &incoming)?;
     check_realm_limits(cx, policy_scope, &active, realms)
-}
-
-/// Checks realm limits for tokens about to be enabled. Tokens that are already enabled are skipped.
-pub(super) fn check_enable_limits(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
-    let mut incoming: BTreeMap<RealmName, BTreeSet<Serial>> = BTreeMap::new();
-    for serial in serials {
-        let Some(token) = cx.view.token(serial).filter(|token| !token.active) else { continue };
-        for realm in &token.realms {
-            incoming.entry(realm.clone()).or_default().insert(serial.clone());
-        }
-    }
-    for (realm, tokens) in &incoming {
-        let Some(token) = tokens.first().and_then(|serial| cx.view.token(serial)) else { continue };
-        let policy_scope = EnrollmentScope::for_token(cx, &token)?;
-        check_realm_limits(cx, &policy_scope, tokens, std::slice::from_ref(realm))?;
-    }
-    Ok(())
 }
 
 impl Request for Unassign {

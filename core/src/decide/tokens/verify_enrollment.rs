@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::lifecycle::check_enable_limits;
+use super::enrollment_policies::check_enable_limits;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::rights::token_selection::audit_tokens;

@@ -8,7 +8,7 @@ use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
-use crate::decide::login::validate::{UsedToken, Verdict};
+use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout_tokens};
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::change_token;

@@ -5,7 +5,7 @@ use super::{
 };
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, ChallengeReply, ChallengedToken};
-use crate::decide::login::validate::{UsedToken, Verdict};
+use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, resolve_owner};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::Stop;

@@ -11,7 +11,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::offline::is_allowed;
-use crate::decide::login::validate::UsedToken;
+use crate::decide::login::verdict::{UsedToken};
 use crate::decide::login::without_pin::is_usable_by;
 use crate::decide::pin::Split;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};

@@ -1,0 +1,134 @@
+//! The result of a login.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::offline::OfflineData;
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::challenge::{ChallengeReply, ChallengedToken};
+use crate::decide::messages::compose::NOT_SENT;
+use crate::record::TokenType;
+use crate::token::parse_push_prompt;
+use crate::user::{Serial, TransactionId};
+
+/// The result of a check: `result.value` and the contents of `detail`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Verdict {
+    pub accepted: bool,
+    /// `detail.auth_info`: `pin_length` and `otp_length` in characters, in the order they were sent.
+    pub auth_info: Option<Vec<(String, u32)>>,
+    /// The challenges that were triggered. If set, `accepted` is false.
+    pub challenge: Option<ChallengeReply>,
+    pub declined: bool,
+    /// A warning to show after a successful login, for example that few recovery codes are left.
+    pub warning: Option<String>,
+    /// `detail.offline`, if the client asked for it.
+    pub offline: Option<OfflineData>,
+    /// Attribute names and values for a RADIUS Access-Accept.
+    pub attributes: Vec<(String, String)>,
+    /// How long to hold the request for a push response, in seconds.
+    pub wait: Option<u64>,
+    pub detail: Option<LoginDetail>,
+    /// The token involved, if there is exactly one. Cleared when the details are added.
+    pub token: Option<UsedToken>,
+}
+
+impl Verdict {
+    #[must_use]
+    pub fn challenges(&self) -> &[ChallengedToken] {
+        self.challenge.as_ref().map_or(&[], ChallengeReply::tokens)
+    }
+
+    /// Returns the push challenge to wait for, and the timeout in seconds.
+    #[must_use]
+    pub fn awaited_push(&self) -> Option<(&ChallengedToken, u64)> {
+        self.tap_challenge().zip(self.wait)
+    }
+
+    /// Returns a push challenge that the user can approve with a single tap. Other kinds cannot be awaited, because the
+    /// user must first see the letter or prompt in the reply.
+    pub(super) fn tap_challenge(&self) -> Option<&ChallengedToken> {
+        let is_tap = |token: &&ChallengedToken| {
+            token.effective_type() == Some(TokenType::Push)
+                && parse_push_prompt(&token.message) == ("", false)
+        };
+        self.challenges().iter().find(is_tap)
+    }
+
+    /// Removes a challenge whose message could not be delivered.
+    #[must_use]
+    pub(crate) fn without_challenge(mut self, challenge: &TransactionId) -> Self {
+        self.challenge = match self.challenge {
+            Some(ChallengeReply::One(only)) if only.transaction_id == *challenge => None,
+            Some(ChallengeReply::Several { transaction_id, mut challenges }) => {
+                challenges.retain(|other| other.transaction_id != *challenge);
+                (!challenges.is_empty()).then_some(ChallengeReply::Several { transaction_id, challenges })
+            }
+            other => other,
+        };
+        if let (None, Some(LoginDetail::Failure(reason))) = (&self.challenge, &mut self.detail) {
+            NOT_SENT.clone_into(reason);
+        }
+        self
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UsedToken {
+    pub serial: Serial,
+    pub token_type: TokenType,
+}
+
+impl UsedToken {
+    /// Creates a `UsedToken` and records its serial and type in the audit row.
+    pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType) -> Self {
+        cx.audit.serial = serial.as_str().into();
+        cx.audit.token_type = token_type.stored_name().into();
+        Self { serial: serial.clone(), token_type }
+    }
+}
+
+/// Extra login details for the client. Stored as JSON with the reply to an idempotent request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LoginDetail {
+    Success(SuccessDetail),
+    /// The failure reason, as written to the audit log.
+    Failure(String),
+    /// The JSON object returned by the upstream server that handled the login.
+    Remote(String),
+}
+
+impl LoginDetail {
+    /// Parses the reason from the message of a [`Self::Failure`].
+    #[must_use]
+    pub fn failure_reason(&self) -> Option<FailureReason> {
+        let Self::Failure(sentence) = self else { return None };
+        FailureReason::from_detail(sentence)
+    }
+
+    /// Returns the transaction id and prompt if the upstream server issued a challenge.
+    #[must_use]
+    pub fn remote_challenge(&self) -> Option<(String, String)> {
+        let Self::Remote(text) = self else { return None };
+        let detail: serde_json::Value = serde_json::from_str(text).ok()?;
+        let field = |name: &str| Some(detail.get(name)?.as_str()?.to_owned()).filter(|text| !text.is_empty());
+        Some((
+            field("transactionid").or_else(|| field("transaction_id"))?,
+            field("message").unwrap_or_default(),
+        ))
+    }
+}
+
+/// The fields of `detail` after a successful login.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SuccessDetail {
+    /// The user's realm, as spelled in the request.
+    pub realm: Option<String>,
+    /// The user's attributes from the resolver. Empty values are `None`.
+    pub user: Option<BTreeMap<String, Option<String>>>,
+    pub is_admin: Option<bool>,
+    pub token_type: Option<String>,
+    pub serial: Option<String>,
+}
