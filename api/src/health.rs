@@ -33,7 +33,7 @@ pub(crate) const ALIVE: Doc = Doc::new("Liveness check.", &[Content::Other("text
 
 /// `GET /healthz`: succeeds while the process is running.
 pub(crate) async fn alive(_: Call) -> Result<Reply, Failure> {
-    Ok(plain("alive\n"))
+    Ok(plain_text_reply("alive\n"))
 }
 
 pub(crate) const READY: Doc =
@@ -46,15 +46,17 @@ pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
     Ok(match call.shared.node.readiness() {
         Ok(()) if call.params.has("verbose") => {
             let warnings = call.shared.node.warnings();
-            plain(warnings.iter().fold("ready\n".to_owned(), |text, warning| format!("{text}{warning}\n")))
+            plain_text_reply(
+                warnings.iter().fold("ready\n".to_owned(), |text, warning| format!("{text}{warning}\n")),
+            )
         }
-        Ok(()) => plain("ready\n"),
-        Err(problem) => plain(format!("{problem}\n"))
+        Ok(()) => plain_text_reply("ready\n"),
+        Err(problem) => plain_text_reply(format!("{problem}\n"))
             .status(StatusCode::SERVICE_UNAVAILABLE)
             .outcome(ReplyOutcome::Unavailable),
     })
 }
 
-fn plain(text: impl Into<Bytes>) -> Reply {
+fn plain_text_reply(text: impl Into<Bytes>) -> Reply {
     Reply::new(HeaderValue::from_static("text/plain; charset=utf-8"), text)
 }

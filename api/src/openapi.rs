@@ -40,7 +40,7 @@ pub(crate) fn document(routes: &[RouteSpec]) -> Value {
         "info": { "title": "Tessera", "version": env!("CARGO_PKG_VERSION"), "description": INTRODUCTION },
         "paths": paths,
         "components": {
-            "schemas": { "Failure": failure() },
+            "schemas": { "Failure": failure_schema() },
             "securitySchemes": {
                 "session": { "type": "apiKey", "in": "cookie", "name": "access_token_cookie",
                     "description": "Set by `/admin/login`." },
@@ -55,7 +55,7 @@ pub(crate) fn document(routes: &[RouteSpec]) -> Value {
 }
 
 /// The schema of an error.
-const FAILURE: &str = "#/components/schemas/Failure";
+const FAILURE_SCHEMA_REF: &str = "#/components/schemas/Failure";
 
 /// Needs no authentication, because the API description is public.
 pub(crate) async fn openapi(call: Call) -> Result<Reply, Failure> {
@@ -171,7 +171,7 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     add(503, json!({ "description": "The cluster or this node is unavailable. The body is empty." }));
     let content = content(route, generator);
     add(200, json!({ "description": "The result or an error.", "content": content }));
-    let failed = json!({ "application/json": { "schema": { "$ref": FAILURE } } });
+    let failed = json!({ "application/json": { "schema": { "$ref": FAILURE_SCHEMA_REF } } });
     if route.access.needs_session() {
         add(401, json!({ "description": "There is no valid session.", "content": failed }));
     }
@@ -211,7 +211,7 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
                 content.insert((*media).to_owned(), json!({ "schema": schema(generator) }));
             }
             Content::Bare(schema) => json_forms.push(json!(schema(generator))),
-            Content::Failure => json_forms.push(json!({ "$ref": FAILURE })),
+            Content::Failure => json_forms.push(json!({ "$ref": FAILURE_SCHEMA_REF })),
             Content::Envelope { value, detail } => {
                 let value = value(generator);
                 let result = object(&json!({ "status": { "const": true }, "value": value }), &[]);
@@ -233,7 +233,7 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
         }
     }
     if route.access.needs_session() {
-        json_forms.push(json!({ "$ref": FAILURE }));
+        json_forms.push(json!({ "$ref": FAILURE_SCHEMA_REF }));
     }
     let schema = if json_forms.len() > 1 { Some(json!({ "anyOf": json_forms })) } else { json_forms.pop() };
     if let Some(schema) = schema {
@@ -301,7 +301,7 @@ fn envelope(result: &Value, detail: Option<Value>) -> Value {
     object(&properties, &["detail", "versionNumber"])
 }
 
-fn failure() -> Value {
+fn failure_schema() -> Value {
     let cause = json!({ "type": "string", "description": "stable code, if a resolver failed" });
     let error = json!({ "code": { "type": "integer" }, "message": { "type": "string" }, "cause": cause });
     let error = object(&error, &["cause"]);

@@ -56,7 +56,7 @@ async fn populate(node: &Node, rows: u64) {
     }
 }
 
-fn like(column: Column, pattern: &str) -> Vec<Condition> {
+fn like_condition(column: Column, pattern: &str) -> Vec<Condition> {
     vec![Condition { column, any_of: vec![Pattern::like(pattern)] }]
 }
 
@@ -102,12 +102,12 @@ async fn main() {
     println!("first search after that: {} ms", start.elapsed().as_millis());
     for (name, conditions, sort) in [
         ("newest page", Vec::new(), Column::Number),
-        ("user", like(Column::User, "user4711"), Column::Number),
-        ("serial", like(Column::Serial, "HOTP00001267"), Column::Number),
-        ("action", like(Column::Action, "admin/%"), Column::Number),
-        ("administrator", like(Column::Administrator, "admin3@%"), Column::Number),
-        ("date", like(Column::Date, "20%"), Column::Number),
-        ("any text: action_detail", like(Column::ActionDetail, "%'user47%"), Column::Number),
+        ("user", like_condition(Column::User, "user4711"), Column::Number),
+        ("serial", like_condition(Column::Serial, "HOTP00001267"), Column::Number),
+        ("action", like_condition(Column::Action, "admin/%"), Column::Number),
+        ("administrator", like_condition(Column::Administrator, "admin3@%"), Column::Number),
+        ("date", like_condition(Column::Date, "20%"), Column::Number),
+        ("any text: action_detail", like_condition(Column::ActionDetail, "%'user47%"), Column::Number),
         ("sorted by user", Vec::new(), Column::User),
     ] {
         measure(&node, name, conditions, sort).await;

@@ -35,7 +35,7 @@ impl Directory for EmptyDirectory {
 /// Returns the scope, action, user, realm and client of the nth policy.
 type PolicyGenerator = fn(usize) -> (&'static str, String, String, String, String);
 
-fn set(generator: PolicyGenerator) -> PolicySet {
+fn build_policy_set(generator: PolicyGenerator) -> PolicySet {
     PolicySet::compile((0..POLICIES).map(|n| {
         let (scope, action, user, realm, client) = generator(n);
         let record = PolicyV1 {
@@ -116,11 +116,11 @@ fn policies(c: &mut Criterion) {
         ("one expression each", per_regex),
     ];
     for (name, generator) in generators {
-        let set = set(generator);
+        let set = build_policy_set(generator);
         group.bench_function(name, |b| b.iter(|| validate(black_box(&set), black_box(&subject))));
     }
     group.finish();
-    c.bench_function("compile 1,000 policies", |b| b.iter(|| set(black_box(per_realm))));
+    c.bench_function("compile 1,000 policies", |b| b.iter(|| build_policy_set(black_box(per_realm))));
 }
 
 criterion_group!(benches, policies);

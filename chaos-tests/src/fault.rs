@@ -153,7 +153,7 @@ impl Fault {
             Self::FollowerFrozen => active_faults.freeze(cluster, *follower)?,
             Self::LeaderIsolated => cluster.network().partition(&[*leader], others),
             Self::MinorityCutOff => {
-                let (minority, majority) = roles.minority();
+                let (minority, majority) = roles.split_minority_and_majority();
                 cluster.network().partition(&minority, &majority);
             }
             Self::LeaderOutboundCut => others.iter().for_each(|other| cluster.network().cut(*leader, *other)),
@@ -236,7 +236,7 @@ impl Roles {
     }
 
     /// Splits the nodes into two groups: the largest possible minority, with `follower`, and the rest, with the leader.
-    fn minority(&self) -> (Vec<u64>, Vec<u64>) {
+    fn split_minority_and_majority(&self) -> (Vec<u64>, Vec<u64>) {
         let size = self.others.len() / 2;
         let mut order = self.others.clone();
         order.sort_by_key(|id| *id != self.follower);
@@ -293,7 +293,7 @@ mod tests {
     #[test]
     fn minority_excludes_the_leader() {
         let roles = |leader, follower, others: &[u64]| Roles { leader, follower, others: others.to_vec() };
-        assert_eq!(roles(1, 3, &[2, 3]).minority(), (vec![3], vec![2, 1]));
-        assert_eq!(roles(2, 4, &[1, 3, 4, 5]).minority(), (vec![4, 1], vec![3, 5, 2]));
+        assert_eq!(roles(1, 3, &[2, 3]).split_minority_and_majority(), (vec![3], vec![2, 1]));
+        assert_eq!(roles(2, 4, &[1, 3, 4, 5]).split_minority_and_majority(), (vec![4, 1], vec![3, 5, 2]));
     }
 }

@@ -243,42 +243,42 @@ mod tests {
         Call { operation, sent: Duration::from_millis(sent), answered }
     }
 
-    fn unknown(sent: u64, operation: Access) -> Call<Access> {
+    fn unanswered_call(sent: u64, operation: Access) -> Call<Access> {
         Call { operation, sent: Duration::from_millis(sent), answered: None }
     }
 
     #[track_caller]
-    fn expect(calls: &[Call<Access>], expected: Verdict) {
+    fn assert_verdict(calls: &[Call<Access>], expected: Verdict) {
         assert_eq!(check(&Register, calls, 1_000_000), expected);
     }
 
     #[test]
     fn checks_sequential_histories() {
-        expect(&[], Verdict::Linearizable);
-        expect(&[call(0, 1, Write(5)), call(2, 3, Read(5))], Verdict::Linearizable);
-        expect(&[call(0, 1, Write(5)), call(2, 3, Read(0))], Verdict::NotLinearizable(1));
+        assert_verdict(&[], Verdict::Linearizable);
+        assert_verdict(&[call(0, 1, Write(5)), call(2, 3, Read(5))], Verdict::Linearizable);
+        assert_verdict(&[call(0, 1, Write(5)), call(2, 3, Read(0))], Verdict::NotLinearizable(1));
         let stale = [call(0, 1, Write(5)), call(2, 3, Read(5)), call(4, 5, Read(6)), call(6, 7, Read(5))];
-        expect(&stale, Verdict::NotLinearizable(2));
+        assert_verdict(&stale, Verdict::NotLinearizable(2));
     }
 
     /// The register example from Herlihy and Wing: a read concurrent with a write may see the old or the new value.
     #[test]
     fn concurrent_requests_may_take_effect_in_any_order() {
         for seen in [0, 5] {
-            expect(&[call(0, 10, Write(5)), call(1, 9, Read(seen))], Verdict::Linearizable);
+            assert_verdict(&[call(0, 10, Write(5)), call(1, 9, Read(seen))], Verdict::Linearizable);
         }
-        expect(&[call(0, 10, Write(5)), call(1, 9, Read(7))], Verdict::NotLinearizable(1));
+        assert_verdict(&[call(0, 10, Write(5)), call(1, 9, Read(7))], Verdict::NotLinearizable(1));
         // A request sent exactly when another one completes counts as concurrent.
-        expect(&[call(0, 10, Write(5)), call(10, 12, Read(0))], Verdict::Linearizable);
+        assert_verdict(&[call(0, 10, Write(5)), call(10, 12, Read(0))], Verdict::Linearizable);
     }
 
     /// Each read is valid on its own, but reading the old value after the new one is not linearizable.
     #[test]
     fn stale_read_is_not_linearizable() {
         let new_then_old = [call(0, 100, Write(5)), call(10, 20, Read(5)), call(30, 40, Read(0))];
-        expect(&new_then_old, Verdict::NotLinearizable(2));
+        assert_verdict(&new_then_old, Verdict::NotLinearizable(2));
         let old_then_new = [call(0, 100, Write(5)), call(10, 20, Read(0)), call(30, 40, Read(5))];
-        expect(&old_then_new, Verdict::Linearizable);
+        assert_verdict(&old_then_new, Verdict::Linearizable);
     }
 
     /// Two readers that disagree about the order of two writes.
@@ -294,7 +294,7 @@ mod tests {
                 call(30, 41, Read(fourth)),
             ]
         };
-        expect(&calls(1, 2), Verdict::Linearizable);
+        assert_verdict(&calls(1, 2), Verdict::Linearizable);
         assert!(matches!(check(&Register, &calls(2, 1), 1_000_000), Verdict::NotLinearizable(_)));
     }
 
@@ -303,31 +303,31 @@ mod tests {
         let both = [call(0, 10, Swap(0, 1, Some(true))), call(0, 10, Swap(0, 2, Some(true)))];
         assert!(matches!(check(&Register, &both, 1_000_000), Verdict::NotLinearizable(_)));
         let one = [call(0, 10, Swap(0, 1, Some(true))), call(0, 10, Swap(0, 2, Some(false)))];
-        expect(&one, Verdict::Linearizable);
+        assert_verdict(&one, Verdict::Linearizable);
     }
 
     #[test]
     fn unknown_outcome_may_take_effect_later_or_never() {
-        let seen = |value| [unknown(0, Write(5)), call(10, 20, Read(0)), call(30, 40, Read(value))];
-        expect(&seen(0), Verdict::Linearizable);
-        expect(&seen(5), Verdict::Linearizable);
-        expect(&seen(6), Verdict::NotLinearizable(2));
+        let seen = |value| [unanswered_call(0, Write(5)), call(10, 20, Read(0)), call(30, 40, Read(value))];
+        assert_verdict(&seen(0), Verdict::Linearizable);
+        assert_verdict(&seen(5), Verdict::Linearizable);
+        assert_verdict(&seen(6), Verdict::NotLinearizable(2));
         // A request with an unknown outcome cannot take effect before it was sent, or more than once.
-        expect(&[call(0, 10, Read(5)), unknown(20, Write(5))], Verdict::NotLinearizable(0));
+        assert_verdict(&[call(0, 10, Read(5)), unanswered_call(20, Write(5))], Verdict::NotLinearizable(0));
         let twice = [
-            unknown(0, Swap(0, 5, None)),
+            unanswered_call(0, Swap(0, 5, None)),
             call(10, 20, Read(5)),
             call(30, 40, Write(0)),
             call(50, 60, Read(0)),
             call(70, 80, Read(5)),
         ];
-        expect(&twice, Verdict::NotLinearizable(4));
-        expect(&[unknown(0, Write(5)), unknown(1, Write(6))], Verdict::Linearizable);
+        assert_verdict(&twice, Verdict::NotLinearizable(4));
+        assert_verdict(&[unanswered_call(0, Write(5)), unanswered_call(1, Write(6))], Verdict::Linearizable);
     }
 
     #[test]
     fn search_gives_up_at_the_limit() {
-        let mut calls: Vec<_> = (0..20).map(|value| unknown(0, Write(value + 1))).collect();
+        let mut calls: Vec<_> = (0..20).map(|value| unanswered_call(0, Write(value + 1))).collect();
         calls.push(call(10, 20, Read(99)));
         assert_eq!(check(&Register, &calls, 1_000), Verdict::Undecided);
     }
@@ -352,10 +352,10 @@ mod tests {
                         _ => Swap(value, other, known.then_some(done)),
                     };
                     let answered = sent + rng.between(1, 12);
-                    if known { call(sent, answered, operation) } else { unknown(sent, operation) }
+                    if known { call(sent, answered, operation) } else { unanswered_call(sent, operation) }
                 })
                 .collect();
-            let expected = exists_order(&calls, &mut vec![false; calls.len()], 0);
+            let expected = has_valid_ordering(&calls, &mut vec![false; calls.len()], 0);
             let found = check(&Register, &calls, 1_000_000) == Verdict::Linearizable;
             assert_eq!(found, expected, "{calls:?}");
             if expected { yes += 1 } else { no += 1 }
@@ -364,7 +364,7 @@ mod tests {
     }
 
     /// Returns true if a valid linearization exists, by trying every ordering.
-    fn exists_order(calls: &[Call<Access>], linearized: &mut Vec<bool>, state: u64) -> bool {
+    fn has_valid_ordering(calls: &[Call<Access>], linearized: &mut Vec<bool>, state: u64) -> bool {
         if calls
             .iter()
             .zip(linearized.iter())
@@ -382,7 +382,7 @@ mod tests {
             }
             if let Some(after) = Register.apply(&state, &calls[next].operation) {
                 linearized[next] = true;
-                if exists_order(calls, linearized, after) {
+                if has_valid_ordering(calls, linearized, after) {
                     return true;
                 }
                 linearized[next] = false;

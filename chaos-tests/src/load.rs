@@ -114,7 +114,7 @@ pub struct Load {
 
 impl Load {
     /// Spawns a worker that keeps logging in with fresh OTPs, round-robin across the nodes.
-    pub fn logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+    pub fn spawn_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let mut round_robin = node_clients.iter().cycle();
@@ -135,7 +135,7 @@ impl Load {
     }
 
     /// Like `spawn_logins`, but retries each login with the same `Idempotency-Key` until it gets a response.
-    pub fn retrying_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+    pub fn spawn_retrying_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let mut round_robin = node_clients.iter().cycle();
@@ -153,7 +153,7 @@ impl Load {
     }
 
     /// Spawns a worker that cycles through the tokens and sends each OTP to all nodes concurrently.
-    pub fn simultaneous_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+    pub fn spawn_simultaneous_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             for counter in 0.. {
@@ -169,7 +169,7 @@ impl Load {
     }
 
     /// Spawns a worker that sends each token's current TOTP to all nodes concurrently, repeating it before it expires.
-    pub fn simultaneous_totp_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+    pub fn spawn_simultaneous_totp_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             for token in tokens.iter().cycle() {
@@ -185,7 +185,7 @@ impl Load {
 
     /// Spawns a worker that starts push logins and confirms every other one. The confirmation and the final request
     /// each go to all nodes concurrently.
-    pub fn push_logins(&mut self, phone: Phone, node_clients: &[TestClient]) {
+    pub fn spawn_push_logins(&mut self, phone: Phone, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             for (number, client) in node_clients.iter().cycle().enumerate() {
@@ -215,7 +215,7 @@ impl Load {
     }
 
     /// Spawns a worker that keeps reading tokens, round-robin across the nodes.
-    pub fn token_reads(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+    pub fn spawn_token_reads(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let mut round_robin = node_clients.iter().cycle();
@@ -233,7 +233,7 @@ impl Load {
     }
 
     /// Spawns a worker that sends only wrong OTPs.
-    pub fn guesses(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+    pub fn spawn_wrong_otp_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
             let wrong: Vec<(Token, String)> =
@@ -244,14 +244,14 @@ impl Load {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                client.wrong_login(token, digits).await;
+                client.login_with_wrong_otp(token, digits).await;
                 done.fetch_add(1, Ordering::Relaxed);
             }
         });
     }
 
     /// Spawns a worker that keeps enrolling new tokens.
-    pub fn enrollments(&mut self, prefix: &str, seed: u64, node_clients: &[TestClient]) {
+    pub fn spawn_enrollments(&mut self, prefix: &str, seed: u64, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         let prefix = prefix.to_owned();
         self.workers.spawn(async move {

@@ -117,7 +117,7 @@ impl Network {
     }
 
     pub fn set_pid(&self, node: u64, pid: u32) {
-        locked(&self.pids).insert(node, pid);
+        lock_ignoring_poison(&self.pids).insert(node, pid);
     }
 
     /// Cuts a link in one direction.
@@ -172,7 +172,7 @@ impl Network {
     }
 }
 
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+fn lock_ignoring_poison<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -193,7 +193,7 @@ impl Proxy {
         loop {
             tokio::select! {
                 Ok((stream, peer)) = listener.accept() => {
-                    let pids = locked(&self.pids).clone();
+                    let pids = lock_ignoring_poison(&self.pids).clone();
                     let owner = stream.local_addr().ok().and_then(|local| owner_of(peer, local, &pids));
                     // The connection is not from a node, or the node has just died.
                     let Some(from) = owner else { continue };

@@ -90,7 +90,7 @@ impl TestClient {
     }
 
     /// Attempts a login with an invalid OTP.
-    pub async fn wrong_login(&self, token: &Token, digits: &str) -> Outcome {
+    pub async fn login_with_wrong_otp(&self, token: &Token, digits: &str) -> Outcome {
         self.check(token, SentOtp::Wrong, digits.to_owned()).await
     }
 

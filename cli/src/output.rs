@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bar_is_full_at_the_end() {
+    fn the_progress_bar_is_full_on_completion() {
         assert_eq!(bar(2, 4), format!("[{}{}] 2 of 4", "#".repeat(15), ".".repeat(15)));
         assert_eq!(bar(4, 4), format!("[{}] 4 of 4", "#".repeat(30)));
         assert!(bar(0, 0).ends_with("] 0 of 0"));

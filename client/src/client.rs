@@ -122,7 +122,7 @@ impl Client {
             Method::Post => reqwest::Method::POST,
         };
         let raw = self.raw(&path, parameters, Access::Session, method).await?;
-        reply::any_json(&path, &raw)
+        reply::parse_untyped_json(&path, &raw)
     }
 
     /// Makes any API call whose reply is text (CSV lists, exported policies, metrics).

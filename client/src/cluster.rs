@@ -251,7 +251,7 @@ impl Client {
     /// Same as [`Self::cluster_status`].
     pub async fn cluster_report(&self) -> Result<ClusterReport, ClientError> {
         let raw = self.transport().send(&Request::get(STATUS, &[])).await?;
-        let mut body = reply::any_json(STATUS, &raw)?;
+        let mut body = reply::parse_untyped_json(STATUS, &raw)?;
         if let Some(enveloped) = body.pointer_mut("/result/value") {
             body = enveloped.take();
         }

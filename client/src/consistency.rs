@@ -99,7 +99,7 @@ impl Client {
     /// # Errors
     /// Same as [`Self::compare_states`].
     pub async fn verify_history(&self, url: &str, from: u64) -> Result<HistoryCheck, ClientError> {
-        self.history(url, "from", from).await
+        self.query_audit_chain(url, "from", from).await
     }
 
     /// Signs the latest audit log row, and waits until the node at `url` has the signature.
@@ -118,11 +118,16 @@ impl Client {
     /// # Errors
     /// Same as [`Self::compare_states`].
     pub async fn history_hash(&self, url: &str, row: u64) -> Result<Option<String>, ClientError> {
-        let row: RowHash = self.history(url, "row", row).await?;
+        let row: RowHash = self.query_audit_chain(url, "row", row).await?;
         Ok(row.hash)
     }
 
-    async fn history<T: DeserializeOwned>(&self, url: &str, name: &str, row: u64) -> Result<T, ClientError> {
+    async fn query_audit_chain<T: DeserializeOwned>(
+        &self,
+        url: &str,
+        name: &str,
+        row: u64,
+    ) -> Result<T, ClientError> {
         let path = "/cluster/history";
         let row = row.to_string();
         let parameters = [(name, row.as_str())];

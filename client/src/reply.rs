@@ -135,7 +135,7 @@ pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
 }
 
 /// Parses the body as arbitrary JSON. An error envelope still produces an error.
-pub(crate) fn any_json(path: &str, raw: &RawReply) -> Result<Value, ClientError> {
+pub(crate) fn parse_untyped_json(path: &str, raw: &RawReply) -> Result<Value, ClientError> {
     check_status(raw)?;
     let value: Value =
         serde_json::from_slice(&raw.body).map_err(|_| ClientError::bad_reply(path, "invalid JSON"))?;

@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn both_cookies_are_sent_and_only_their_values() {
+    fn both_cookies_are_sent_without_attributes() {
         let session = session();
         assert_eq!(
             session.cookie_header().expose(),

@@ -283,9 +283,9 @@ impl Transport {
             builder = builder.header("Idempotency-Key", key);
         }
         if let Some(session) = session {
-            builder = builder.header(COOKIE, sensitive(session.cookie_header().expose()));
+            builder = builder.header(COOKIE, sensitive_header(session.cookie_header().expose()));
             if request.method != Method::GET {
-                builder = builder.header("X-CSRF-TOKEN", sensitive(session.csrf_header()));
+                builder = builder.header("X-CSRF-TOKEN", sensitive_header(session.csrf_header()));
             }
         }
         builder
@@ -333,7 +333,7 @@ impl Transport {
 }
 
 /// Builds a header value that `Debug` redacts. Invalid input yields an empty value.
-fn sensitive(text: &str) -> HeaderValue {
+fn sensitive_header(text: &str) -> HeaderValue {
     let mut value = HeaderValue::from_str(text).unwrap_or(HeaderValue::from_static(""));
     value.set_sensitive(true);
     value

@@ -228,7 +228,7 @@ impl Messenger {
                 mail::send_plain(settings, to, text, values).await
             }
             (ProviderClass::CustomVoice, MessageBody::Call(text)) => {
-                http::call(settings, to, text, values.otp).await
+                http::place_voice_call(settings, to, text, values.otp).await
             }
             (ProviderClass::DefaultPush, MessageBody::Push) => {
                 http::push(settings, to, &message.content.transaction, values.otp).await

@@ -83,7 +83,7 @@ pub fn check_password(stored: &str, submitted: &[u8]) -> PasswordVerdict {
     if submitted.len() > PASSWORD_BYTES_MAX || submitted.contains(&0) {
         return PasswordVerdict::Mismatch;
     }
-    match hash_like(stored, submitted) {
+    match hash_with_stored_params(stored, submitted) {
         Ok(computed) if bool::from(computed.as_bytes().ct_eq(stored.as_bytes())) => PasswordVerdict::Match,
         Ok(_) => PasswordVerdict::Mismatch,
         Err(reason) => PasswordVerdict::Unusable(reason),
@@ -106,11 +106,11 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
     } else if bcrypt_scheme::recognizes(stored) {
         bcrypt_scheme::matches(stored, submitted)
     } else if phpass::recognizes(stored) {
-        phpass::hash_like(stored, submitted).map(same)
-    } else if let Some(computed) = mysql::hash_like(stored, submitted) {
+        phpass::hash_with_stored_params(stored, submitted).map(same)
+    } else if let Some(computed) = mysql::hash_with_stored_scheme(stored, submitted) {
         Ok(computed.as_bytes().ct_eq(stored.to_ascii_uppercase().as_bytes()).into())
     } else if des_crypt::recognizes_extended(stored) {
-        des_crypt::hash_like_extended(stored, submitted).map(same)
+        des_crypt::hash_extended_with_stored_params(stored, submitted).map(same)
     } else {
         return check_password(stored, submitted);
     };
@@ -151,21 +151,21 @@ pub fn hash_password(password: &str, salt: &str) -> Result<String, UnusableHash>
     }
     // The checksum is a placeholder; only the salt is used.
     let settings = format!("{salt}${}", ".".repeat(sha2_crypt::CHECKSUM_LENGTH_512));
-    sha2_crypt::hash_like_512(&settings, password.as_bytes())
+    sha2_crypt::sha512_with_stored_params(&settings, password.as_bytes())
 }
 
 /// Hashes `submitted` with the scheme, salt and rounds of `stored`, so that the right password reproduces `stored`.
-fn hash_like(stored: &str, submitted: &[u8]) -> Result<String, UnusableHash> {
+fn hash_with_stored_params(stored: &str, submitted: &[u8]) -> Result<String, UnusableHash> {
     if let Some(rest) = stored.strip_prefix(md5_crypt::MARKER) {
-        md5_crypt::hash_like(rest, submitted)
+        md5_crypt::hash_with_stored_params(rest, submitted)
     } else if des_crypt::recognizes(stored) {
-        des_crypt::hash_like(stored, submitted)
+        des_crypt::hash_with_stored_params(stored, submitted)
     } else if let Some(rest) = stored.strip_prefix(sha1_crypt::MARKER) {
-        sha1_crypt::hash_like(rest, submitted)
+        sha1_crypt::hash_with_stored_params(rest, submitted)
     } else if let Some(rest) = stored.strip_prefix(sha2_crypt::MARKER_256) {
-        sha2_crypt::hash_like_256(rest, submitted)
+        sha2_crypt::sha256_with_stored_params(rest, submitted)
     } else if let Some(rest) = stored.strip_prefix(sha2_crypt::MARKER_512) {
-        sha2_crypt::hash_like_512(rest, submitted)
+        sha2_crypt::sha512_with_stored_params(rest, submitted)
     } else {
         Err(UnusableHash::UnsupportedScheme)
     }

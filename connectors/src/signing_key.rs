@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_key_signs() {
+    fn generated_key_can_sign() {
         let generated = generate().unwrap();
         let key = SigningKey::read(&BASE64.decode(generated.expose().as_bytes()).unwrap()).unwrap();
         assert_eq!(key.sign("text"), key.sign("text"));

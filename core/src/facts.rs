@@ -369,10 +369,10 @@ impl Random {
     }
 }
 
-pub(crate) const API_KEYS: &str = "useridresolver.ApiKeyResolver.IdResolver.api-keys";
+pub(crate) const API_KEY_RESOLVER_SPEC: &str = "useridresolver.ApiKeyResolver.IdResolver.api-keys";
 
 pub(crate) fn is_api_key(administrator: &Administrator) -> bool {
-    administrator.resolver.as_str() == API_KEYS
+    administrator.resolver.as_str() == API_KEY_RESOLVER_SPEC
 }
 
 #[cfg(test)]

@@ -140,7 +140,7 @@ mod tests {
     use crate::record::ResolverKind;
 
     #[test]
-    fn keys_and_roles_are_unique_and_passwords_have_an_account() {
+    fn keys_and_roles_are_unique_and_credential_fields_are_paired() {
         let resolvers = [ResolverKind::Passwd, ResolverKind::Ldap, ResolverKind::Sql].map(resolver::fields);
         for fields in ProviderClass::all().map(provider::fields).chain(resolvers) {
             for field in fields {

@@ -29,7 +29,7 @@ pub const TOKENS_MAX: usize = 1_000_000;
 /// Maximum line length in bytes.
 pub const LINE_MAX: usize = 16 * 1024;
 
-const DESCRIPTION: &str = "imported";
+const DEFAULT_DESCRIPTION: &str = "imported";
 
 #[derive(Clone, Debug)]
 pub struct Row {
@@ -165,7 +165,7 @@ fn lines(text: &str) -> impl Iterator<Item = Result<(usize, &str), ImportError>>
 }
 
 /// Infers the hash algorithm from the number of hex digits in a seed.
-const fn hash_by_length(digits: usize) -> &'static str {
+const fn hash_for_seed_length(digits: usize) -> &'static str {
     match digits {
         128 => "sha512",
         64 => "sha256",

@@ -17,9 +17,9 @@ const END_SIGNATURE: &str = "-----END LICENSE SIGNATURE-----";
 const ENTRIES_MIN: usize = 10;
 
 /// Number of tokens or users tolerated above the licensed volume.
-const GRACE: u64 = 2;
+const VOLUME_TOLERANCE: u64 = 2;
 
-const DAY: u64 = 86_400;
+const SECONDS_PER_DAY: u64 = 86_400;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct License {
@@ -97,7 +97,7 @@ impl License {
     #[must_use]
     pub fn last_day(&self, installed: UnixMillis) -> Option<UnixMillis> {
         let day = self.expiry().and_then(|text| last_day(text, installed)).flatten()?;
-        day.checked_mul(DAY).map(UnixMillis::from_seconds)
+        day.checked_mul(SECONDS_PER_DAY).map(UnixMillis::from_seconds)
     }
 
     /// Returns why the subscription is invalid, if it is. A relative expiry counts from `installed`.
@@ -105,7 +105,7 @@ impl License {
     pub fn problem(&self, state: &dyn StateRead, now: UnixMillis, installed: UnixMillis) -> Option<String> {
         match self.expiry().map(|text| last_day(text, installed)) {
             Some(None) => return Some("the subscription has an invalid expiry date".to_owned()),
-            Some(Some(Some(last))) if now.seconds() / DAY > last => {
+            Some(Some(Some(last))) if now.seconds() / SECONDS_PER_DAY > last => {
                 return Some("the subscription has expired".to_owned());
             }
             Some(Some(_)) | None => {}
@@ -116,7 +116,7 @@ impl License {
             Volume::Tokens(max) => (max, "active tokens"),
             Volume::Users(max) => (max, "users with active tokens"),
         };
-        let exceeded = used > max.saturating_add(GRACE);
+        let exceeded = used > max.saturating_add(VOLUME_TOLERANCE);
         exceeded.then(|| format!("there are {used} {unit}, but the subscription covers {max}"))
     }
 }
@@ -136,7 +136,7 @@ fn last_day(text: &str, installed: UnixMillis) -> Option<Option<u64>> {
         && unit.trim().eq_ignore_ascii_case("days")
     {
         let days: u64 = days.parse().ok()?;
-        return Some(Some((installed.seconds() / DAY).checked_add(days)?));
+        return Some(Some((installed.seconds() / SECONDS_PER_DAY).checked_add(days)?));
     }
     let parts: Vec<&str> = text.split(['.', '/', '-']).collect();
     let [first, second, third] = parts.as_slice() else { return None };
@@ -155,7 +155,7 @@ fn last_day(text: &str, installed: UnixMillis) -> Option<Option<u64>> {
         minute: 0,
         second: 0,
     };
-    Some(Some(date.instant()?.seconds() / DAY))
+    Some(Some(date.instant()?.seconds() / SECONDS_PER_DAY))
 }
 
 /// Counts the tokens or users that `volume` applies to.
@@ -213,7 +213,7 @@ pub(crate) mod tests {
     fn parses_all_expiry_formats() {
         let state = TestState::new();
         // 2026-11-21.
-        let (now, installed) = (state.now, UnixMillis(state.now.0 - 5 * DAY * 1000));
+        let (now, installed) = (state.now, UnixMillis(state.now.0 - 5 * SECONDS_PER_DAY * 1000));
         for (expire, valid) in [
             ("never", true),
             ("21.11.2026", true),
@@ -231,7 +231,11 @@ pub(crate) mod tests {
             let has_end = !matches!(expire, "never" | "tomorrow");
             let last = license.last_day(installed);
             assert_eq!(last.is_some(), has_end, "{expire}");
-            assert_eq!(last.is_none_or(|last| last.0 + DAY * 1000 > now.0), valid || !has_end, "{expire}");
+            assert_eq!(
+                last.is_none_or(|last| last.0 + SECONDS_PER_DAY * 1000 > now.0),
+                valid || !has_end,
+                "{expire}"
+            );
         }
     }
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::csv;
 use crate::import::csv_reader;
-use crate::import::normalize::is_rounded;
+use crate::import::normalize::is_scientific_notation;
 
 /// The resolver parameter that holds the users.
 pub const USERS: &str = "Users";
@@ -222,7 +222,7 @@ fn csv_users(
     given: Option<&BTreeMap<String, usize>>,
 ) -> Result<Vec<(usize, ManagedUser)>, FileError> {
     rows.retain(|(_, row)| !is_separator(row));
-    let header_row = if given.is_none() { header(&rows)? } else { None };
+    let header_row = if given.is_none() { find_header(&rows)? } else { None };
     let (columns, before) = match (given, header_row) {
         (Some(given), _) => (given.clone(), usize::from(skip_header)),
         (None, Some((index, columns))) => (columns, index + 1),
@@ -253,7 +253,7 @@ fn is_separator(row: &[String]) -> bool {
 }
 
 /// Finds the header row and maps each field to its column. Single-cell title rows may precede the header.
-fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, FileError> {
+fn find_header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, FileError> {
     for (index, (line, row)) in rows.iter().enumerate().take(TITLE_ROWS_MAX) {
         let (mut columns, mut known) = (Columns::new(), 0);
         for (column, field) in row.iter().enumerate() {
@@ -304,7 +304,7 @@ fn from_row(
         }
     }
     for (field_name, text) in [("userid", &user.userid), ("phone", &user.phone), ("mobile", &user.mobile)] {
-        if is_rounded(text) {
+        if is_scientific_notation(text) {
             return Err(FileError::Rounded { line, field: field_name });
         }
     }
@@ -442,7 +442,7 @@ mod tests {
     }
 
     #[test]
-    fn empty_rows_and_columns_do_not_count() {
+    fn size_limits_ignore_empty_rows_and_columns() {
         let saved = format!("alice,1{0}\r\n", ",".repeat(30))
             + &format!("{}\r\n", ",".repeat(31)).repeat(ROWS_MAX + 1);
         assert_eq!(parse(&saved, &UserFileFormat::default()).unwrap().len(), 1);

@@ -137,7 +137,7 @@ pub fn provider_context(channel: Channel, name: &ProviderName) -> String {
 
 /// Returns the associated data for a provider's encrypted password.
 #[must_use]
-pub fn managed_context(provider: &str) -> String {
+pub fn provider_password_context(provider: &str) -> String {
     format!("{provider}/managed")
 }
 
@@ -194,7 +194,7 @@ fn reseal_provider<E>(
 ) -> Result<Option<ProviderV1>, E> {
     let config = visit(Purpose::Provider, context, &provider.config)?;
     let managed = match &provider.managed {
-        Some(password) => visit(Purpose::Provider, &managed_context(context), password)?,
+        Some(password) => visit(Purpose::Provider, &provider_password_context(context), password)?,
         None => None,
     };
     if config.is_none() && managed.is_none() {

@@ -412,16 +412,16 @@ impl Keyring {
 mod tests {
     use super::*;
 
-    fn ring() -> Keyring {
+    fn sample_keyring() -> Keyring {
         Keyring::new(KeyId(1), &[7; 32])
     }
 
     #[test]
     fn decryption_requires_matching_purpose_and_identity() {
-        let sealed = ring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
-        assert_eq!(ring().open(Purpose::Seed, "A1", &sealed).unwrap().as_slice(), b"seed");
-        assert_eq!(ring().open(Purpose::Seed, "A2", &sealed), Err(SealError::Corrupt(KeyId(1))));
-        assert_eq!(ring().open(Purpose::UserPin, "A1", &sealed), Err(SealError::Corrupt(KeyId(1))));
+        let sealed = sample_keyring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
+        assert_eq!(sample_keyring().open(Purpose::Seed, "A1", &sealed).unwrap().as_slice(), b"seed");
+        assert_eq!(sample_keyring().open(Purpose::Seed, "A2", &sealed), Err(SealError::Corrupt(KeyId(1))));
+        assert_eq!(sample_keyring().open(Purpose::UserPin, "A1", &sealed), Err(SealError::Corrupt(KeyId(1))));
         let other = Keyring::new(KeyId(1), &[8; 32]);
         assert_eq!(other.open(Purpose::Seed, "A1", &sealed), Err(SealError::Corrupt(KeyId(1))));
         let renamed = Keyring::new(KeyId(2), &[7; 32]);
@@ -430,8 +430,8 @@ mod tests {
 
     #[test]
     fn old_secrets_decrypt_after_rotation() {
-        let sealed = ring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
-        let mut rotated = ring();
+        let sealed = sample_keyring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
+        let mut rotated = sample_keyring();
         rotated.add(KeyId(2), &[9; 32]);
         rotated.activate(KeyId(2));
         assert_eq!(rotated.open(Purpose::Seed, "A1", &sealed).unwrap().as_slice(), b"seed");
@@ -440,7 +440,7 @@ mod tests {
 
     #[test]
     fn counts_key_usage() {
-        let mut ring = ring();
+        let mut ring = sample_keyring();
         let sealed = ring.seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
         ring.add(KeyId(2), &[9; 32]);
         ring.activate(KeyId(2));
@@ -454,16 +454,16 @@ mod tests {
 
     #[test]
     fn only_correct_pin_verifies() {
-        let hash = ring().hash_pin("1234", [3; 16]).unwrap();
-        assert!(ring().verify_pin(&hash, "1234").unwrap());
+        let hash = sample_keyring().hash_pin("1234", [3; 16]).unwrap();
+        assert!(sample_keyring().verify_pin(&hash, "1234").unwrap());
         for wrong in ["", "123", "12345", "1235"] {
-            assert!(!ring().verify_pin(&hash, wrong).unwrap(), "{wrong}");
+            assert!(!sample_keyring().verify_pin(&hash, wrong).unwrap(), "{wrong}");
         }
     }
 
     #[test]
     fn a_pin_verifies_with_the_pin_key_alone() {
-        let old = ring();
+        let old = sample_keyring();
         let hash = old.hash_pin("1234", [3; 16]).unwrap();
         let mut next = Keyring::new(KeyId(2), &[9; 32]);
         assert_eq!(next.verify_pin(&hash, "1234"), Err(SealError::UnknownKey(KeyId(1))));
@@ -476,10 +476,10 @@ mod tests {
 
     #[test]
     fn debug_output_shows_no_secret() {
-        let sealed = ring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
+        let sealed = sample_keyring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
         assert_eq!(format!("{sealed:?}"), "Sealed(key 1)");
         assert_eq!(format!("{:?}", SecretText::from("hunter2")), "SecretText");
-        assert_eq!(format!("{:?}", ring()), "Keyring(1 keys, active 1)");
+        assert_eq!(format!("{:?}", sample_keyring()), "Keyring(1 keys, active 1)");
     }
 
     #[test]

@@ -47,7 +47,7 @@ pub fn generate(
     let length = if has_phone { PHONE_SUFFIX_LEN.min(remaining).max(SUFFIX_LEN) } else { SUFFIX_LEN };
     let mut tries = 0_u64;
     loop {
-        let serial = parse(&candidate(prefix, number, length, random))?;
+        let serial = parse(&candidate_serial(prefix, number, length, random))?;
         if is_free(view, &serial) {
             return Ok(serial);
         }
@@ -59,7 +59,7 @@ pub fn generate(
     }
 }
 
-fn candidate(prefix: &str, number: u64, length: usize, random: &mut Random) -> String {
+fn candidate_serial(prefix: &str, number: u64, length: usize, random: &mut Random) -> String {
     let digits = format!("{number:04}");
     let remaining = length.saturating_sub(digits.len());
     let mut serial = format!("{prefix}{digits}");
@@ -164,9 +164,9 @@ mod tests {
     #[test]
     fn long_sequence_number_displaces_random_digits() {
         let mut random = Random::new(&[1; 32]);
-        assert_eq!(candidate("P", 123_456, SUFFIX_LEN, &mut random).len(), 9);
-        assert_eq!(candidate("P", 12_345_678, SUFFIX_LEN, &mut random), "P12345678");
-        assert_eq!(candidate("P", 123_456_789, SUFFIX_LEN, &mut random), "P123456789");
+        assert_eq!(candidate_serial("P", 123_456, SUFFIX_LEN, &mut random).len(), 9);
+        assert_eq!(candidate_serial("P", 12_345_678, SUFFIX_LEN, &mut random), "P12345678");
+        assert_eq!(candidate_serial("P", 123_456_789, SUFFIX_LEN, &mut random), "P123456789");
     }
 
     /// Once all sixteen values of the random digit are taken, the sequence number must increase.
@@ -180,7 +180,7 @@ mod tests {
         let mut view = View::new(&state, configuration);
         let mut random = Random::new(&[1; 32]);
         for _ in 0..64 {
-            let serial = parse(&candidate("P", 1_000_000, SUFFIX_LEN, &mut random)).unwrap();
+            let serial = parse(&candidate_serial("P", 1_000_000, SUFFIX_LEN, &mut random)).unwrap();
             assert!(!is_free(&mut view, &serial), "{serial}");
         }
         let serial = generate(&mut view, &mut random, TokenType::Hmac, Some("P1000000")).unwrap();
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn proposals_are_numbered_until_free() {
+    fn proposal_appends_first_free_number_to_taken_serial() {
         let mut state = TestState::new();
         let propose = |state: &mut TestState| {
             let proposal = state.run(&CheckSerialFree { serial: "S".to_owned() }).unwrap();

@@ -152,7 +152,7 @@ impl Settings {
     }
 
     /// Returns a boolean setting that is enabled only by the word `true` (case-insensitive), not by `1` or `yes`.
-    fn literal_true(&self, key: &str, fallback: bool) -> bool {
+    fn strict_flag(&self, key: &str, fallback: bool) -> bool {
         self.text(key).map_or(fallback, |text| text.trim().eq_ignore_ascii_case("true"))
     }
 }
@@ -282,19 +282,19 @@ impl Settings {
     /// `splitAtSign`: whether logins are parsed as `user@realm`.
     #[must_use]
     pub fn split_at_sign(&self) -> bool {
-        self.literal_true("splitAtSign", true)
+        self.strict_flag("splitAtSign", true)
     }
 
     /// `PassOnUserNotFound`: unknown users are accepted.
     #[must_use]
     pub fn passes_unknown_users(&self) -> bool {
-        self.literal_true("PassOnUserNotFound", false)
+        self.strict_flag("PassOnUserNotFound", false)
     }
 
     /// `PassOnUserNoToken`: users without a token are accepted.
     #[must_use]
     pub fn passes_users_without_token(&self) -> bool {
-        self.literal_true("PassOnUserNoToken", false)
+        self.strict_flag("PassOnUserNoToken", false)
     }
 
     /// `user_lookup_cache.enabled` and `.expiration` in seconds; `None` if caching is disabled.
@@ -372,7 +372,7 @@ impl Settings {
 
     /// `selfservice.auth_expiry`: how many seconds a user's session lasts.
     #[must_use]
-    pub fn selfservice_seconds(&self) -> u64 {
+    pub fn selfservice_session_seconds(&self) -> u64 {
         Some(self.seconds("selfservice.auth_expiry", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)
     }
 
@@ -476,7 +476,7 @@ mod tests {
     }
 
     #[test]
-    fn both_spellings_of_a_key_read_the_same_entry() {
+    fn linotp_key_prefix_is_optional() {
         let stored = settings(&[("linotp.DefaultOtpLen", "8")]);
         assert_eq!(stored.text("DefaultOtpLen"), Some("8"));
         assert_eq!(stored.text("linotp.DefaultOtpLen"), Some("8"));

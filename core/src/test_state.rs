@@ -323,7 +323,7 @@ impl TestState {
     }
 
     /// Delivers unclaimed outbox messages, as the leader would.
-    pub(crate) fn deliver_later(&mut self) {
+    pub(crate) fn deliver_unclaimed_messages(&mut self) {
         for id in unclaimed(self, self.now) {
             if let Some(message) = self.run(&ClaimMessage { id }).unwrap() {
                 self.deliver(*message);

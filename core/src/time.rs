@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn instants_after_the_year_9999_are_not_dates() {
+    fn dates_after_the_year_9999_are_rejected() {
         let last = UnixMillis::from_seconds(253_402_300_799);
         assert_eq!(DateTime::of(last).instant(), Some(last));
         assert_eq!(DateTime::of(last.plus_seconds(1)).year, 10_000);

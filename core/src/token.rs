@@ -478,7 +478,7 @@ mod tests {
     }
 
     #[test]
-    fn types_are_found_in_any_case() {
+    fn type_lookup_is_case_insensitive() {
         for name in ["hmac", "HMAC", "Hmac"] {
             assert_eq!(TokenType::find(name), Some(TokenType::Hmac), "{name}");
         }

@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn validity_dates_are_read() {
+    fn parses_validity_dates() {
         let at = |seconds| Some(UnixMillis::from_seconds(seconds));
         for (text, expected) in [
             ("21/11/26 20:30", at(1_795_293_000)),

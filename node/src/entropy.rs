@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_draws_differ() {
+    fn consecutive_calls_return_different_bytes() {
         assert_ne!(bytes::<32>().unwrap(), bytes::<32>().unwrap());
     }
 

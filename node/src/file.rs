@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replaced_file_stays_private_and_a_long_one_is_refused() {
+    fn replaced_file_stays_private_and_oversized_file_is_rejected() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("session");
         replace_secret(&path, b"one").unwrap();

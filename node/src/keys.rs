@@ -114,10 +114,10 @@ impl ClusterKeys {
     /// Fails if there is no such key or it is the only one.
     pub fn remove(&mut self, id: KeyId) -> Result<(), &'static str> {
         if !self.keys.contains_key(&id) {
-            return Err("is not in it");
+            return Err("is not in this file");
         }
         let Some(newest) = self.keys.keys().rev().find(|other| **other != id).copied() else {
-            return Err("is the only one in it");
+            return Err("is the only key in this file");
         };
         self.keys.remove(&id);
         if self.active == id {

@@ -63,12 +63,12 @@ fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
 }
 
 /// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's own.
-pub(crate) async fn watch_log_levels(own: String, configuration: impl Fn() -> Arc<Configuration>) {
+pub(crate) async fn watch_log_levels(local_levels: String, configuration: impl Fn() -> Arc<Configuration>) {
     let Some(reload) = RELOAD.get() else { return };
-    let mut active = own.clone();
+    let mut active = local_levels.clone();
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let requested = merge_levels(&own, &configuration().settings);
+        let requested = merge_levels(&local_levels, &configuration().settings);
         if requested != active {
             match EnvFilter::try_new(&requested) {
                 Ok(filter) => reload(filter),
@@ -80,8 +80,8 @@ pub(crate) async fn watch_log_levels(own: String, configuration: impl Fn() -> Ar
 }
 
 /// Appends the replicated log levels to the local ones. For the same target, the later directive wins.
-fn merge_levels(own: &str, settings: &Settings) -> String {
-    let mut levels = own.to_owned();
+fn merge_levels(local_levels: &str, settings: &Settings) -> String {
+    let mut levels = local_levels.to_owned();
     for (key, _) in settings.iter() {
         let Some(level) = settings.text(key.as_str()).filter(|level| is_log_level(level)) else { continue };
         match key.as_str().strip_prefix(LOG_LEVEL) {

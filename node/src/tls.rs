@@ -118,7 +118,7 @@ impl IssuedCertificate {
     }
 }
 
-fn params(validity: Duration, common_name: String) -> CertificateParams {
+fn certificate_params(validity: Duration, common_name: String) -> CertificateParams {
     let now = OffsetDateTime::now_utc();
     let mut params = CertificateParams::default();
     params.not_before = now.saturating_sub(BACKDATE_BY);
@@ -131,7 +131,7 @@ fn params(validity: Duration, common_name: String) -> CertificateParams {
 /// Creates the CA for a new cluster (ECDSA P-256).
 pub fn new_ca(cluster_id: &str) -> Result<IssuedCertificate, IssueError> {
     let key = KeyPair::generate()?;
-    let mut params = params(CA_VALIDITY, format!("Tessera cluster {cluster_id}"));
+    let mut params = certificate_params(CA_VALIDITY, format!("Tessera cluster {cluster_id}"));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     Ok(IssuedCertificate::new(&params.self_signed(&key)?, &key))
@@ -148,7 +148,7 @@ pub fn new_node(
     let ca_key = ca_key(&ca.private_key_pem).map_err(IssueError::Ca)?;
     let issuer = Issuer::from_ca_cert_pem(&ca.certificate_pem, ca_key).map_err(IssueError::Ca)?;
     let name = node_name(cluster_id, node_id);
-    let mut params = params(NODE_VALIDITY, format!("Tessera node {node_id}"));
+    let mut params = certificate_params(NODE_VALIDITY, format!("Tessera node {node_id}"));
     params.use_authority_key_identifier_extension = true;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages =
@@ -249,7 +249,7 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
     let private_key_pem = file::read_secret(&files.private_key, PEM_BYTES_MAX)?;
     let chain = certificates(&files.certificate, &certificate_pem)?;
     check_key(&files.certificate, &files.private_key, &chain, &private_key_pem)?;
-    let roots = roots(&files.ca, &ca_pem)?;
+    let roots = parse_root_store(&files.ca, &ca_pem)?;
     let (Some(node), Some(ca)) = (chain.first(), certificates(&files.ca, &ca_pem)?.into_iter().next()) else {
         return Err(TlsError::BadCa { path: files.ca.clone() });
     };
@@ -316,7 +316,7 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
 
 /// Loads the CAs that are trusted to issue client certificates.
 pub fn load_client_cas(path: &Path) -> Result<RootCertStore, TlsError> {
-    roots(path, &file::read(path, PEM_BYTES_MAX)?)
+    parse_root_store(path, &file::read(path, PEM_BYTES_MAX)?)
 }
 
 fn check_key(
@@ -335,7 +335,7 @@ fn check_key(
     })
 }
 
-fn roots(path: &Path, pem: &[u8]) -> Result<RootCertStore, TlsError> {
+fn parse_root_store(path: &Path, pem: &[u8]) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
     for certificate in certificates(path, pem)? {
         roots.add(certificate).map_err(|_| TlsError::BadCa { path: path.to_owned() })?;
@@ -400,7 +400,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     #[test]
     fn accepts_openssl_ca_key() {
         let key = ca_key(OPENSSL_KEY).unwrap();
-        let mut params = params(CA_VALIDITY, "somebody else's CA".to_owned());
+        let mut params = certificate_params(CA_VALIDITY, "somebody else's CA".to_owned());
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let certificate_pem = params.self_signed(&key).unwrap().pem();
         let ca =
@@ -440,7 +440,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     fn server(tls: &NodeTls) -> ServerConfig {
         let provider = Arc::new(ring::default_provider());
         let path = Path::new("ca.pem");
-        let roots = Arc::new(roots(path, &tls.ca_pem).unwrap());
+        let roots = Arc::new(parse_root_store(path, &tls.ca_pem).unwrap());
         let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider.clone()).build().unwrap();
         ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
@@ -458,7 +458,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
             .unwrap()
-            .with_root_certificates(roots(path, &tls.ca_pem).unwrap())
+            .with_root_certificates(parse_root_store(path, &tls.ca_pem).unwrap())
             .with_client_auth_cert(
                 certificates(path, &tls.certificate_pem).unwrap(),
                 PrivateKeyDer::from_pem_slice(&tls.private_key_pem).unwrap(),

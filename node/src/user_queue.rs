@@ -35,7 +35,7 @@ impl UserQueues {
         // A hash collision only makes two users share a queue.
         let name = self.hasher.hash_one(name);
         let shard = self.shard(name);
-        let queue = shard.map(|shard| locked(shard).entry(name).or_default().clone());
+        let queue = shard.map(|shard| lock_shard(shard).entry(name).or_default().clone());
         let mut queue_guard = QueueGuard { shard, name, guard: None };
         if let Some(queue) = queue {
             queue_guard.guard = Some(queue.lock_owned().await);
@@ -51,11 +51,11 @@ impl UserQueues {
 
     #[cfg(test)]
     fn in_use(&self) -> usize {
-        self.shards.iter().map(|shard| locked(shard).len()).sum()
+        self.shards.iter().map(|shard| lock_shard(shard).len()).sum()
     }
 }
 
-fn locked(shard: &Shard) -> std::sync::MutexGuard<'_, BTreeMap<u64, Queue>> {
+fn lock_shard(shard: &Shard) -> std::sync::MutexGuard<'_, BTreeMap<u64, Queue>> {
     shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -71,7 +71,7 @@ impl Drop for QueueGuard<'_> {
     fn drop(&mut self) {
         self.guard = None;
         let Some(shard) = self.shard else { return };
-        let mut queues = locked(shard);
+        let mut queues = lock_shard(shard);
         // The holder and all waiters have a reference, and new references are created only under this lock.
         if queues.get(&self.name).is_some_and(|queue| Arc::strong_count(queue) == 1) {
             queues.remove(&self.name);

@@ -26,7 +26,7 @@ use crate::state::{Counters, EncodedRecord, HistoryHead, State};
 /// Target block size before compression.
 const BLOCK_BYTES: usize = 256 * 1024;
 /// Hard limit on the uncompressed block size. A single large record may exceed `BLOCK_BYTES`.
-const RAW_BYTES_MAX: u32 = 64 * 1024 * 1024;
+const MAX_UNCOMPRESSED_BYTES: u32 = 64 * 1024 * 1024;
 const ZSTD_LEVEL: i32 = 1;
 
 /// An encryption key that the archived records depend on.
@@ -182,7 +182,7 @@ impl Writer<'_> {
     }
 
     fn flush_block(&mut self) -> Result<(), ArchiveError> {
-        let raw_bytes = u32::try_from(self.raw.len()).ok().filter(|length| *length <= RAW_BYTES_MAX);
+        let raw_bytes = u32::try_from(self.raw.len()).ok().filter(|length| *length <= MAX_UNCOMPRESSED_BYTES);
         let raw_bytes = raw_bytes.ok_or(ArchiveError::Corrupt("a record is too long"))?;
         let stored = zstd::bulk::compress(&self.raw, ZSTD_LEVEL).map_err(io_error("compress"))?;
         let block =
@@ -271,7 +271,7 @@ impl<R: Read> ArchiveReader<R> {
         let block: Block = codec::decode(EnvelopeKind::ArchiveBlock, &bytes)
             .map_err(|source| ArchiveError::Envelope { part: "block", source })?;
         self.hasher.update(&bytes);
-        if block.number != self.blocks || block.raw_bytes > RAW_BYTES_MAX {
+        if block.number != self.blocks || block.raw_bytes > MAX_UNCOMPRESSED_BYTES {
             return Err(ArchiveError::Corrupt("blocks are missing or out of order"));
         }
         let raw_bytes = usize::try_from(block.raw_bytes).unwrap_or(usize::MAX);

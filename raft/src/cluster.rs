@@ -54,7 +54,7 @@ pub use admission::JoinResponse;
 pub use integrity_checks::HistoryCheck;
 pub use open::OpenError;
 
-const BARRIER_RETRY: Duration = Duration::from_millis(50);
+const BARRIER_RETRY_DELAY: Duration = Duration::from_millis(50);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -166,11 +166,11 @@ impl Store {
             match timeout_at(deadline, self.inner.read_indexes.index()).await {
                 Ok(Some(index)) => break index,
                 Ok(None) if !self.is_running() => return Err(CommitError::Stopping),
-                Ok(None) if Instant::now() + BARRIER_RETRY < deadline => {
+                Ok(None) if Instant::now() + BARRIER_RETRY_DELAY < deadline => {
                     let mut metrics = self.inner.raft.server_metrics();
                     metrics.mark_unchanged();
                     // Woken by a change of leader or a timeout.
-                    let _ = timeout(BARRIER_RETRY, metrics.changed()).await;
+                    let _ = timeout(BARRIER_RETRY_DELAY, metrics.changed()).await;
                 }
                 Ok(None) | Err(_) => return Err(CommitError::Unavailable),
             }

@@ -29,13 +29,13 @@ const MAX_READING_AGE_MS: i64 = 10_000;
 /// The leader makes no correction while the cluster time is within this distance of the median.
 const TOLERANCE_MS: i64 = 100;
 /// Maximum correction per tick. The leader ticks once a second.
-const SLEW_MS: i64 = 50;
+const MAX_SLEW_PER_TICK_MS: i64 = 50;
 /// Clock differences up to this size are treated as drift and corrected gradually. Larger ones cause a step.
 const STEP_MS: i64 = 2000;
 /// How long a difference above [`STEP_MS`] must persist before the leader steps the time.
 const STEP_DELAY_MS: i64 = 10_000;
 /// How long the first leader after a cold start waits for more clocks if the known ones disagree.
-const TIE_BREAK_MS: i64 = 10_000;
+const TIE_BREAK_TIMEOUT_MS: i64 = 10_000;
 /// Readings with a longer round trip are too imprecise to use.
 const ROUND_TRIP_MAX_MS: i64 = 1000;
 
@@ -209,8 +209,9 @@ impl Clock {
         self.prepare_at(now_ms, local_offset(now_ms), voters, state);
     }
 
-    fn prepare_at(&self, now_ms: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) {
-        let median = self.sync_state().median(self.node, own, voters, now_ms, TieBreaker::State(state));
+    fn prepare_at(&self, now_ms: i64, local_offset_ms: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) {
+        let median =
+            self.sync_state().median(self.node, local_offset_ms, voters, now_ms, TieBreaker::State(state));
         if let Some(median) = median.filter(|median| !median.is_uncertain && !self.is_synced()) {
             self.offset_ms.store(median.offset_ms, Ordering::Relaxed);
             self.mark_synced();
@@ -225,13 +226,19 @@ impl Clock {
         self.leader_tick_at(now_ms, local_offset(now_ms), voters, state)
     }
 
-    fn leader_tick_at(&self, now_ms: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
+    fn leader_tick_at(
+        &self,
+        now_ms: i64,
+        local_offset_ms: i64,
+        voters: &BTreeSet<NodeId>,
+        state: UnixMillis,
+    ) -> bool {
         let mut sync = self.sync_state();
         sync.set_leader(self.node);
         let offset = self.offset_ms.load(Ordering::Relaxed);
         let reference = if self.is_synced() { TieBreaker::Offset(offset) } else { TieBreaker::State(state) };
         let Some(Median { offset_ms: median_ms, is_uncertain: uncertain }) =
-            sync.median(self.node, own, voters, now_ms, reference)
+            sync.median(self.node, local_offset_ms, voters, now_ms, reference)
         else {
             // If the others run a version that does not report its clock, the leader has to trust its own.
             let since = *sync.skewed_since.get_or_insert(now_ms);
@@ -243,7 +250,9 @@ impl Clock {
         };
         let is_first_reading = !self.is_synced() || (sync.is_provisional && !uncertain);
         if is_first_reading {
-            if uncertain && now_ms.saturating_sub(*sync.tied_since.get_or_insert(now_ms)) < TIE_BREAK_MS {
+            if uncertain
+                && now_ms.saturating_sub(*sync.tied_since.get_or_insert(now_ms)) < TIE_BREAK_TIMEOUT_MS
+            {
                 return false;
             }
             sync.is_provisional = uncertain;
@@ -253,7 +262,7 @@ impl Clock {
             self.mark_synced();
             sync.skewed_since = None;
             if difference.saturating_abs() > TOLERANCE_MS {
-                let step = difference.clamp(-SLEW_MS, SLEW_MS);
+                let step = difference.clamp(-MAX_SLEW_PER_TICK_MS, MAX_SLEW_PER_TICK_MS);
                 self.offset_ms.store(offset.saturating_add(step), Ordering::Relaxed);
             }
             return true;
@@ -359,7 +368,7 @@ mod tests {
             Self { clock, local_skew: own, peer_skews: others.to_vec(), absent: 0, now_ms: 5000 }
         }
 
-        fn error(&self) -> i64 {
+        fn clock_error_ms(&self) -> i64 {
             self.clock.offset_ms.load(Ordering::Relaxed) - TRUE_OFFSET
         }
 
@@ -387,7 +396,7 @@ mod tests {
         ] {
             let mut cluster = Cluster::new(own, &others);
             assert!(cluster.tick());
-            assert_eq!(cluster.error(), expected, "{own} {others:?}");
+            assert_eq!(cluster.clock_error_ms(), expected, "{own} {others:?}");
         }
     }
 
@@ -400,7 +409,7 @@ mod tests {
             assert!(!cluster.clock.is_synced(), "{own} {second}");
             (cluster.peer_skews, cluster.absent) = (vec![second, 0], 0);
             assert!(cluster.tick() && cluster.clock.is_synced());
-            assert_eq!(cluster.error(), 0, "{own} {second}");
+            assert_eq!(cluster.clock_error_ms(), 0, "{own} {second}");
         }
     }
 
@@ -410,17 +419,17 @@ mod tests {
         for _ in 0..20 {
             cluster.tick();
         }
-        assert_eq!((cluster.clock.is_synced(), cluster.error()), (true, -DAY));
+        assert_eq!((cluster.clock.is_synced(), cluster.clock_error_ms()), (true, -DAY));
         (cluster.peer_skews, cluster.absent) = (vec![-DAY, 0], 0);
         cluster.tick();
-        assert_eq!(cluster.error(), 0);
+        assert_eq!(cluster.clock_error_ms(), 0);
         cluster.peer_skews = vec![DAY, DAY];
         cluster.tick();
-        assert_eq!(cluster.error(), 0, "later steps require a sustained difference");
+        assert_eq!(cluster.clock_error_ms(), 0, "later steps require a sustained difference");
     }
 
     #[test]
-    fn two_clocks_that_agree_need_no_third() {
+    fn no_tie_breaker_is_needed_when_two_clocks_agree() {
         let mut cluster = Cluster { absent: 1, ..Cluster::new(0, &[5]) };
         assert!(cluster.tick() && cluster.clock.is_synced());
     }
@@ -435,14 +444,14 @@ mod tests {
     }
 
     #[test]
-    fn leader_ignores_step_of_its_wall_clock() {
+    fn leader_ignores_jump_in_local_wall_clock() {
         let mut cluster = Cluster::new(0, &[0, 0]);
         cluster.tick();
         cluster.local_skew = DAY;
         for _ in 0..60 {
             assert!(cluster.tick());
         }
-        assert_eq!(cluster.error(), 0);
+        assert_eq!(cluster.clock_error_ms(), 0);
     }
 
     #[test]
@@ -454,7 +463,7 @@ mod tests {
             for _ in 0..60 {
                 assert!(cluster.tick());
             }
-            assert_eq!(cluster.error(), 0, "{step}");
+            assert_eq!(cluster.clock_error_ms(), 0, "{step}");
         }
     }
 
@@ -466,14 +475,14 @@ mod tests {
         for _ in 0..9 {
             assert!(!cluster.tick());
         }
-        assert_eq!(cluster.error(), 0, "a brief clock error must be ignored");
+        assert_eq!(cluster.clock_error_ms(), 0, "a brief clock error must be ignored");
         cluster.peer_skews = vec![0, 0];
         assert!(cluster.tick());
         cluster.peer_skews = vec![-DAY, -DAY];
         for _ in 0..11 {
             cluster.tick();
         }
-        assert_eq!(cluster.error(), -DAY);
+        assert_eq!(cluster.clock_error_ms(), -DAY);
     }
 
     #[test]
@@ -482,23 +491,23 @@ mod tests {
         cluster.tick();
         cluster.peer_skews = vec![1000, 1000];
         assert!(cluster.tick());
-        assert_eq!(cluster.error(), SLEW_MS);
+        assert_eq!(cluster.clock_error_ms(), MAX_SLEW_PER_TICK_MS);
         for _ in 0..60 {
             cluster.tick();
         }
-        assert!((900..=1000).contains(&cluster.error()), "{}", cluster.error());
+        assert!((900..=1000).contains(&cluster.clock_error_ms()), "{}", cluster.clock_error_ms());
     }
 
     #[test]
     fn unreported_clocks_are_ignored() {
         let mut cluster = Cluster::new(3, &[]);
         assert!(!cluster.clock.leader_tick_at(cluster.now_ms, TRUE_OFFSET, &voters(3), UnixMillis(0)));
-        assert_eq!(cluster.error(), 3);
+        assert_eq!(cluster.clock_error_ms(), 3);
         cluster.clock.record_wall_clock(2, 1, 1, 0);
         assert!(!cluster.clock.leader_tick_at(cluster.now_ms, TRUE_OFFSET, &voters(3), UnixMillis(0)));
         cluster.peer_skews = vec![0, 0];
         cluster.tick();
-        assert_eq!(cluster.error(), 3);
+        assert_eq!(cluster.clock_error_ms(), 3);
     }
 
     #[test]

@@ -325,24 +325,29 @@ impl DivergenceChecker {
 mod tests {
     use super::*;
 
-    fn at(index: u64, digest: u8) -> StateCheckpoint {
+    fn checkpoint_at(index: u64, digest: u8) -> StateCheckpoint {
         StateCheckpoint { index, digest: [digest; 32] }
     }
 
     #[test]
     fn compares_at_latest_common_index() {
         let checkpoints = Checkpoints::new(1);
-        assert!(checkpoints.compare(2, &[at(10, 1)], 0).is_none(), "no local digest yet");
+        assert!(checkpoints.compare(2, &[checkpoint_at(10, 1)], 0).is_none(), "no local digest yet");
         for index in [10, 20, 30] {
-            checkpoints.add(at(index, 1), Duration::ZERO);
+            checkpoints.add(checkpoint_at(index, 1), Duration::ZERO);
         }
-        assert!(checkpoints.compare(2, &[at(10, 1), at(20, 1)], 0).unwrap().equal);
+        assert!(checkpoints.compare(2, &[checkpoint_at(10, 1), checkpoint_at(20, 1)], 0).unwrap().equal);
         assert!(
-            checkpoints.compare(2, &[at(10, 1), at(20, 1)], 30).is_none(),
+            checkpoints.compare(2, &[checkpoint_at(10, 1), checkpoint_at(20, 1)], 30).is_none(),
             "the peer has not reached index 30"
         );
         assert!(checkpoints.diverged_nodes().is_empty());
-        assert!(!checkpoints.compare(3, &[at(20, 1), at(30, 9), at(40, 9)], 30).unwrap().equal);
+        assert!(
+            !checkpoints
+                .compare(3, &[checkpoint_at(20, 1), checkpoint_at(30, 9), checkpoint_at(40, 9)], 30)
+                .unwrap()
+                .equal
+        );
         assert_eq!(
             (checkpoints.diverged_nodes(), checkpoints.divergences.load(Ordering::Relaxed)),
             (vec![3], 1)
@@ -352,18 +357,18 @@ mod tests {
     #[test]
     fn divergence_counts_once_per_index_and_clears_on_match() {
         let checkpoints = Checkpoints::new(1);
-        checkpoints.add(at(10, 1), Duration::ZERO);
-        checkpoints.compare(2, &[at(10, 9)], 0);
-        checkpoints.compare(2, &[at(10, 9)], 0);
+        checkpoints.add(checkpoint_at(10, 1), Duration::ZERO);
+        checkpoints.compare(2, &[checkpoint_at(10, 9)], 0);
+        checkpoints.compare(2, &[checkpoint_at(10, 9)], 0);
         assert_eq!(
             (checkpoints.diverged_nodes(), checkpoints.divergences.load(Ordering::Relaxed)),
             (vec![2], 1)
         );
-        checkpoints.add(at(20, 1), Duration::ZERO);
-        checkpoints.compare(2, &[at(10, 9), at(20, 8)], 0);
+        checkpoints.add(checkpoint_at(20, 1), Duration::ZERO);
+        checkpoints.compare(2, &[checkpoint_at(10, 9), checkpoint_at(20, 8)], 0);
         assert_eq!(checkpoints.divergences.load(Ordering::Relaxed), 2);
-        checkpoints.add(at(30, 1), Duration::ZERO);
-        checkpoints.compare(2, &[at(30, 1)], 0);
+        checkpoints.add(checkpoint_at(30, 1), Duration::ZERO);
+        checkpoints.compare(2, &[checkpoint_at(30, 1)], 0);
         assert!(checkpoints.diverged_nodes().is_empty());
     }
 
@@ -371,24 +376,26 @@ mod tests {
     fn drops_old_digests_and_former_members() {
         let checkpoints = Checkpoints::new(1);
         for index in 1..=40 {
-            checkpoints.add(at(index, 1), Duration::ZERO);
+            checkpoints.add(checkpoint_at(index, 1), Duration::ZERO);
         }
         assert_eq!(
             (checkpoints.local_digests().len(), checkpoints.newest().unwrap().index),
             (RETAINED_DIGESTS, 40)
         );
-        checkpoints.compare(2, &[at(40, 9)], 0);
+        checkpoints.compare(2, &[checkpoint_at(40, 9)], 0);
         checkpoints.retain_members(&BTreeSet::from([1, 3]));
         assert!(checkpoints.diverged_nodes().is_empty());
     }
 
     #[test]
     fn other_digest_versions_are_ignored() {
-        let known = proto::Checkpoint::from(at(10, 1));
-        let other = proto::Checkpoint { form: DIGEST_VERSION + 1, ..proto::Checkpoint::from(at(20, 2)) };
+        let known = proto::Checkpoint::from(checkpoint_at(10, 1));
+        let other =
+            proto::Checkpoint { form: DIGEST_VERSION + 1, ..proto::Checkpoint::from(checkpoint_at(20, 2)) };
         let reply = proto::NodeStatusReply { checkpoints: vec![known, other], ..Default::default() };
-        assert_eq!(from_status_reply(&reply).unwrap(), [at(10, 1)]);
-        let short = proto::Checkpoint { digest: vec![1; 31].into(), ..proto::Checkpoint::from(at(10, 1)) };
+        assert_eq!(from_status_reply(&reply).unwrap(), [checkpoint_at(10, 1)]);
+        let short =
+            proto::Checkpoint { digest: vec![1; 31].into(), ..proto::Checkpoint::from(checkpoint_at(10, 1)) };
         let reply = proto::NodeStatusReply { checkpoints: vec![short], ..Default::default() };
         assert!(from_status_reply(&reply).is_err());
     }
@@ -396,9 +403,9 @@ mod tests {
     #[test]
     fn replay_discards_later_checkpoints() {
         let checkpoints = Checkpoints::new(1);
-        checkpoints.add(at(10, 1), Duration::ZERO);
-        checkpoints.add(at(20, 1), Duration::ZERO);
-        checkpoints.add(at(15, 2), Duration::ZERO);
-        assert_eq!(checkpoints.local_digests(), [at(10, 1), at(15, 2)]);
+        checkpoints.add(checkpoint_at(10, 1), Duration::ZERO);
+        checkpoints.add(checkpoint_at(20, 1), Duration::ZERO);
+        checkpoints.add(checkpoint_at(15, 2), Duration::ZERO);
+        assert_eq!(checkpoints.local_digests(), [checkpoint_at(10, 1), checkpoint_at(15, 2)]);
     }
 }

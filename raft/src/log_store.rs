@@ -33,7 +33,7 @@ use crate::wal::{
 
 /// Maximum bytes of entries per message. Keep-alive pings queue behind the message, so the link must transfer this much
 /// within two seconds.
-pub(crate) const READ_BUDGET: usize = 256 * 1024;
+pub(crate) const MAX_READ_BYTES: usize = 256 * 1024;
 /// Approximate per-entry overhead in a message, in bytes.
 const ENTRY_OVERHEAD: usize = 64;
 /// Approximate size of a membership entry, in bytes.
@@ -274,7 +274,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
             return Ok(Vec::new());
         }
         let cache = locked(&self.cache);
-        let mut budget = READ_BUDGET;
+        let mut budget = MAX_READ_BYTES;
         let mut found: Vec<Entry> = Vec::new();
         for entry in cache.range(start, end) {
             let size = size(entry);

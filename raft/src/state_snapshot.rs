@@ -11,10 +11,10 @@ use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile, SnapshotHeader, 
 use crate::state::{RecordLoader, State};
 use crate::type_config::{LogId, StoredMembership};
 
-const COUNTERS: u8 = 1;
-const RECORDS: u8 = 2;
-const INDEX_REVISIONS: u8 = 3;
-const SESSIONS: u8 = 4;
+const COUNTERS_SECTION: u8 = 1;
+const RECORDS_SECTION: u8 = 2;
+const INDEX_REVISIONS_SECTION: u8 = 3;
+const SESSIONS_SECTION: u8 = 4;
 
 /// Writes a state as a snapshot.
 pub(crate) fn store(
@@ -25,10 +25,10 @@ pub(crate) fn store(
 ) -> Result<SnapshotFile, SnapshotError> {
     let count = |n: usize| u64::try_from(n).unwrap_or(u64::MAX);
     let counts = vec![
-        (COUNTERS, 1),
-        (RECORDS, count(state.len())),
-        (INDEX_REVISIONS, count(state.index_revisions().count())),
-        (SESSIONS, count(state.sessions().count())),
+        (COUNTERS_SECTION, 1),
+        (RECORDS_SECTION, count(state.len())),
+        (INDEX_REVISIONS_SECTION, count(state.index_revisions().count())),
+        (SESSIONS_SECTION, count(state.sessions().count())),
     ];
     let mut writer = dir.begin(SnapshotHeader {
         last_log_id: last_applied.map(Into::into),
@@ -42,16 +42,16 @@ pub(crate) fn store(
         let bytes = bytes.map_err(SnapshotError::Record)?;
         writer.push(section, &bytes)
     };
-    push(COUNTERS, codec::encode_plain(&(state.counters(), state.history())))?;
+    push(COUNTERS_SECTION, codec::encode_plain(&(state.counters(), state.history())))?;
     for record in state.records() {
         let mut bytes = Vec::with_capacity(256);
-        push(RECORDS, record.write(&mut bytes).map(|()| bytes))?;
+        push(RECORDS_SECTION, record.write(&mut bytes).map(|()| bytes))?;
     }
     for head in state.index_revisions() {
-        push(INDEX_REVISIONS, codec::encode_plain(&head))?;
+        push(INDEX_REVISIONS_SECTION, codec::encode_plain(&head))?;
     }
     for (id, session) in state.sessions() {
-        push(SESSIONS, codec::encode_plain(&(id, session)))?;
+        push(SESSIONS_SECTION, codec::encode_plain(&(id, session)))?;
     }
     writer.finish()
 }
@@ -87,12 +87,12 @@ fn load_record(
     bytes: &[u8],
 ) -> Result<(), codec::CodecError> {
     match section {
-        COUNTERS => {
+        COUNTERS_SECTION => {
             let (counters, history) = codec::decode_plain(bytes)?;
             *state = State::restore(counters, history);
         }
-        RECORDS => records.add_record(bytes)?,
-        INDEX_REVISIONS => {
+        RECORDS_SECTION => records.add_record(bytes)?,
+        INDEX_REVISIONS_SECTION => {
             let (index, revision): (IndexKey, Revision) = codec::decode_plain(bytes)?;
             records.add_index(&index, revision)?;
         }

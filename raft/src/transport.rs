@@ -30,7 +30,7 @@ pub(crate) const MESSAGE_MAX: usize = 16 * 1024 * 1024;
 pub(crate) const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 /// Flow control window of one connection.
 pub(crate) const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
-pub(crate) const SNAPSHOT_FRAME: usize = 256 * 1024;
+pub(crate) const SNAPSHOT_CHUNK_BYTES: usize = 256 * 1024;
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 /// HTTP/2 keep-alive interval and timeout.
 pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(2);

@@ -66,16 +66,16 @@ fn is_from_plugin(call: &Call, plugins: &[&str]) -> bool {
 /// Sets the audit action and undoes the double encoding that some plugins apply to parameters.
 fn normalize(mut call: Call, action: &str) -> Call {
     if is_from_plugin(&call, &["FreeRADIUS", "privacyIDEA-Keycloak", "privacyIDEA-Shibboleth"]) {
-        call.params.decode_again();
+        call.params.undo_double_encoding();
     }
     call.audited_as(action)
 }
 
 /// Token types whose names differ, as (Tessera, privacyIDEA).
-const TYPES: [(&str, &str); 2] = [("hmac", "hotp"), ("fido2", "webauthn")];
+const TOKEN_TYPE_ALIASES: [(&str, &str); 2] = [("hmac", "hotp"), ("fido2", "webauthn")];
 
 fn privacyidea_type(ours: &str) -> String {
-    TYPES
+    TOKEN_TYPE_ALIASES
         .iter()
         .find(|(known, _)| known.eq_ignore_ascii_case(ours))
         .map_or(ours, |(_, theirs)| theirs)
@@ -86,7 +86,7 @@ fn privacyidea_type(ours: &str) -> String {
 fn requested_type(call: &Call) -> Option<String> {
     let theirs = call.params.non_empty("type")?.to_lowercase().replace("passkey", "webauthn");
     Some(
-        TYPES
+        TOKEN_TYPE_ALIASES
             .iter()
             .find(|(_, known)| *known == theirs)
             .map_or(theirs.clone(), |(ours, _)| (*ours).to_owned()),

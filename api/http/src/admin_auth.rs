@@ -68,7 +68,7 @@ pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -
         Access::Open => Ok(()),
         Access::User => call.user_session().map(drop).ok_or(AccessError::NotAuthenticated),
         Access::Admin(_) | Access::AdminLocal(_) => Box::pin(authenticate(call, endpoint, parts)).await,
-        Access::Monitoring => admit_monitoring(call, endpoint, parts),
+        Access::Monitoring => check_monitoring_access(call, endpoint, parts),
     }
 }
 
@@ -81,7 +81,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     };
     // Pages reject API keys, because a page can do more than any single scope allows.
     if let Some(key) = bearer(&parts.headers).filter(|_| !endpoint.is_page) {
-        return admit_key(call, endpoint, &*state, key);
+        return check_api_key_access(call, endpoint, &*state, key);
     }
     if let Some(token) =
         privacyidea_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
@@ -141,7 +141,7 @@ pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure
     Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unaudited)
 }
 
-fn admit_key(
+fn check_api_key_access(
     call: &mut Call,
     endpoint: &Endpoint,
     state: &dyn StateRead,
@@ -157,10 +157,10 @@ fn admit_key(
 }
 
 /// Checks monitoring access against the local state, because monitoring matters most when quorum is lost.
-fn admit_monitoring(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
+fn check_monitoring_access(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
     if let Some(key) = bearer(&parts.headers) {
         let state = call.shared.node.store().view();
-        return admit_key(call, endpoint, &*state, key);
+        return check_api_key_access(call, endpoint, &*state, key);
     }
     let client =
         throttle::client_address(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);

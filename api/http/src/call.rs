@@ -98,7 +98,7 @@ impl Call {
 
     /// Changes the selected tokens. Large selections are split into several transactions, which continue even if the
     /// client disconnects.
-    pub async fn run_selected<R>(
+    pub async fn run_on_selected_tokens<R>(
         self,
         request: impl Fn(Selection) -> R + Send + Sync + 'static,
     ) -> Result<Vec<R::Reply>, Failure>

@@ -72,7 +72,7 @@ impl<'a> AddressSources<'a> {
             address = self.via_configured_proxies(networks).unwrap_or(address);
         }
         if let Some(parameter) = self.parameter
-            && self.may_overwrite(address)
+            && self.may_override_address(address)
         {
             address = parse_address(parameter).unwrap_or(address);
         }
@@ -113,7 +113,7 @@ impl<'a> AddressSources<'a> {
         last_untrusted_hop(pairs.collect(), proxies)
     }
 
-    fn may_overwrite(self, address: IpAddr) -> bool {
+    fn may_override_address(self, address: IpAddr) -> bool {
         let Some(list) = self.settings.text("mayOverwriteClient") else { return false };
         let allowed =
             list.split(',').filter_map(parse_address).map(|address| Network(address.into())).collect();
@@ -222,7 +222,7 @@ mod tests {
 
     /// Values that the client sends appear to the left of those that proxies append.
     #[test]
-    fn a_client_cannot_choose_its_address() {
+    fn client_cannot_spoof_its_address() {
         let trusted: &[_] = &["10.0.0.0/24"];
         let case = |headers| Case { peer: "10.0.0.1", headers, trusted, ..Case::default() };
         for (header, expected) in [
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn networks_are_checked() {
+    fn network_syntax_is_validated() {
         for wrong in ["", "10.0.0.0/33", "10.0.0/8", "2001:db8::/129", "10.0.0.0/-1", "host"] {
             assert!(wrong.parse::<Network>().is_err(), "{wrong}");
         }

@@ -58,7 +58,7 @@ impl ConnectionLimit {
         let mut full = self.full.subscribe();
         // The sender lives as long as `self`.
         while full.wait_for(|full| *full).await.is_ok() {
-            match connection.timeout() {
+            match connection.time_until_evictable() {
                 Some(left) if left.is_zero() => return,
                 left => tokio::time::sleep(left.unwrap_or(UNUSED_TIMEOUT)).await,
             }
@@ -86,11 +86,11 @@ impl Activity {
 
     pub(crate) fn request_started(&self) {
         self.requests.fetch_add(1, Ordering::Relaxed);
-        self.set(None);
+        self.set_idle_since(None);
     }
 
     pub(crate) fn request_ended(&self) {
-        self.set(Some(Instant::now()));
+        self.set_idle_since(Some(Instant::now()));
     }
 
     /// Returns true if a request was ever read.
@@ -98,7 +98,7 @@ impl Activity {
         self.requests.load(Ordering::Relaxed) > 0
     }
 
-    fn set(&self, since: Option<Instant>) {
+    fn set_idle_since(&self, since: Option<Instant>) {
         *self.idle_since.lock().unwrap_or_else(PoisonError::into_inner) = since;
     }
 
@@ -113,7 +113,7 @@ impl Activity {
     }
 
     /// Returns the time until the connection may be evicted, or `None` during a request.
-    fn timeout(&self) -> Option<Duration> {
+    fn time_until_evictable(&self) -> Option<Duration> {
         self.remaining(if self.was_used() { KEEP_ALIVE_TIMEOUT } else { UNUSED_TIMEOUT })
     }
 

@@ -12,7 +12,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 pub use self::ParamType::{File, Flag, List, Number, OneOf, Secret, Text};
 
-pub type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
+pub type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
 
 /// An endpoint's summary, parameters and replies.
 #[derive(Clone, Copy, Debug)]
@@ -84,20 +84,20 @@ pub enum Content {
     /// LinOTP's envelope.
     Envelope {
         /// `result.value`.
-        value: SchemaOf,
+        value: SchemaFn,
         /// `detail`, if the reply can have one.
-        detail: Option<SchemaOf>,
+        detail: Option<SchemaFn>,
     },
     /// The envelope with `status` and `value` both false.
     FalseStatus,
     /// A streamed list of items with this schema.
-    Streamed(SchemaOf),
+    Streamed(SchemaFn),
     /// The error envelope. Only needed for public endpoints; it is implied for all others.
     Failure,
     /// JSON without the envelope.
-    Bare(SchemaOf),
+    Bare(SchemaFn),
     /// JSON without the envelope, with a custom media type.
-    BareAs(&'static str, SchemaOf),
+    BareAs(&'static str, SchemaFn),
     /// Any other content, by media type.
     Other(&'static str),
 }
@@ -187,7 +187,7 @@ pub const fn value<T: JsonSchema>() -> Content {
 }
 
 /// Describes an envelope with `result.value` and an optional `detail`.
-pub const fn value_with<T: JsonSchema, D: JsonSchema>() -> Content {
+pub const fn value_with_detail<T: JsonSchema, D: JsonSchema>() -> Content {
     Content::Envelope {
         value: SchemaGenerator::subschema_for::<T>,
         detail: Some(SchemaGenerator::subschema_for::<D>),
@@ -205,7 +205,7 @@ pub const fn bare<T: JsonSchema>() -> Content {
 }
 
 /// Describes JSON with a custom media type.
-pub const fn bare_as<T: JsonSchema>(media: &'static str) -> Content {
+pub const fn bare_with_media_type<T: JsonSchema>(media: &'static str) -> Content {
     Content::BareAs(media, SchemaGenerator::subschema_for::<T>)
 }
 

@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn only_numbered_messages_carry_a_prefix() {
+    fn generic_errors_have_no_code_prefix() {
         assert_eq!(message(&Refusal::MissingParameter("serial")), "ERR905: Missing parameter: 'serial'");
         assert_eq!(message(&Refusal::Other("no".to_owned())), "no");
     }
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn httperror_table() {
+    fn httperror_selects_the_http_status() {
         let status = |requested, limited_to, code| {
             HttpErrors { requested, allowed_codes: limited_to }.status(code).map(|s| s.as_u16())
         };

@@ -115,7 +115,7 @@ impl Metrics {
         InFlight(self.in_flight.clone())
     }
 
-    pub fn rate_limited(&self, limit: Limit) {
+    pub fn record_limit_exceeded(&self, limit: Limit) {
         let [client, user, size, time, writes, audit] = &self.rate_limited;
         match limit {
             Limit::Client => client,

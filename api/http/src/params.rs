@@ -102,7 +102,7 @@ impl Params {
     }
 
     /// Undoes a second layer of percent-encoding. Leaves values that would not decode to UTF-8 unchanged.
-    pub fn decode_again(&mut self) {
+    pub fn undo_double_encoding(&mut self) {
         for (_, value) in &mut self.entries {
             if let Value::Text(text) = value
                 && let Ok(Cow::Owned(decoded)) = percent_decode_str(text).decode_utf8()
@@ -114,7 +114,7 @@ impl Params {
 
     /// Attaches the endpoint's description. Debug builds then panic when an undocumented parameter is read, which keeps
     /// the description current.
-    pub const fn describe(&mut self, doc: &'static Doc) {
+    pub const fn set_endpoint_doc(&mut self, doc: &'static Doc) {
         self.doc = Some(doc);
     }
 
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_case_sensitive_unless_folded() {
+    fn names_are_case_sensitive_unless_lowercased() {
         let params = form("OtpLen=8&otplen=6");
         assert_eq!(params.text("OTPLEN"), None);
         assert_eq!(params.number::<u32>("otplen"), Ok(Some(6)));

@@ -80,7 +80,7 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
     let handler_future = pin!(handle(route, incoming, &timeout));
     let reply = timeout.wait(begin.into(), limit, handler_future).await.unwrap_or_else(|limit| {
         tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "request timeout exceeded");
-        shared.metrics.rate_limited(Limit::Time);
+        shared.metrics.record_limit_exceeded(Limit::Time);
         Reply::unavailable()
     });
     let reply = match &page_request {
@@ -189,7 +189,7 @@ async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
     if call.access.needs_session() && call.params.has_invalid_utf8() {
         return Err(Failure::Unaudited(invalid("request", "not valid UTF-8")));
     }
-    call.params.describe(endpoint.doc);
+    call.params.set_endpoint_doc(endpoint.doc);
     Ok(())
 }
 

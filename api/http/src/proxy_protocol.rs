@@ -36,23 +36,23 @@ pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Origin> {
         let [command, family, high, low] = rest;
         let length = u16::from_be_bytes([high, low]);
         if length > EXTENSIONS_BYTES_MAX {
-            return Err(invalid());
+            return Err(invalid_header_error());
         }
         let mut addresses = vec![0_u8; length.into()];
         stream.read_exact(&mut addresses).await?;
-        return parse_v2(command, family, &addresses).ok_or_else(invalid);
+        return parse_v2(command, family, &addresses).ok_or_else(invalid_header_error);
     }
     // Do not read past the end of the line: the following bytes belong to the client's request.
     while !header.ends_with(b"\n") {
         if header.len() == LINE_BYTES_MAX {
-            return Err(invalid());
+            return Err(invalid_header_error());
         }
         header.push(stream.read_u8().await?);
     }
-    parse_v1(&header).ok_or_else(invalid)
+    parse_v1(&header).ok_or_else(invalid_header_error)
 }
 
-fn invalid() -> io::Error {
+fn invalid_header_error() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "the connection does not begin with a PROXY protocol header")
 }
 
@@ -76,17 +76,17 @@ fn parse_v2(command: u8, family: u8, addresses: &[u8]) -> Option<Origin> {
         (0x20, _) => Some(Origin::Proxy),
         (0x21, 0x11) => {
             let (client, rest) = addresses.split_first_chunk::<4>()?;
-            client_at(IpAddr::from(*client), rest.get(4..8)?.get(..2)?)
+            client_origin(IpAddr::from(*client), rest.get(4..8)?.get(..2)?)
         }
         (0x21, 0x21) => {
             let (client, rest) = addresses.split_first_chunk::<16>()?;
-            client_at(IpAddr::from(*client), rest.get(16..20)?.get(..2)?)
+            client_origin(IpAddr::from(*client), rest.get(16..20)?.get(..2)?)
         }
         _ => None,
     }
 }
 
-fn client_at(address: IpAddr, port: &[u8]) -> Option<Origin> {
+fn client_origin(address: IpAddr, port: &[u8]) -> Option<Origin> {
     let port = u16::from_be_bytes(port.try_into().ok()?);
     Some(Origin::Client(SocketAddr::new(address, port)))
 }

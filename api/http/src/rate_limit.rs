@@ -29,7 +29,7 @@ use crate::path_prefixes::PRIVACYIDEA;
 use crate::reply::{Reply, plain_page};
 
 /// The maximum number of tracked clients and users. Each entry takes about 100 bytes.
-const TRACKED_MAX: usize = 100_000;
+const TRACKED_KEYS_MAX: usize = 100_000;
 const MINUTE_MICROS: u64 = 60_000_000;
 
 /// Failure rate limits.
@@ -63,7 +63,7 @@ pub enum LimitKey {
 
 /// IPv6 prefix lengths and their allowance multipliers. One client can use any address in a /64; shorter prefixes may
 /// be sites with many clients.
-const NETWORKS: [(u8, u64); 3] = [(64, 1), (56, 4), (48, 16)];
+const IPV6_PREFIX_MULTIPLIERS: [(u8, u64); 3] = [(64, 1), (56, 4), (48, 16)];
 
 /// Tracks failures by storing the time at which each key's bucket drains, in microseconds since startup.
 #[derive(Debug)]
@@ -177,7 +177,8 @@ impl FailureLimiter {
         match address.to_canonical() {
             IpAddr::V6(address) => {
                 let network = |prefix: u8| address.to_bits() >> (128 - prefix) << (128 - prefix);
-                let networks = NETWORKS.map(|(prefix, _)| (Ipv6Addr::from_bits(network(prefix)), prefix));
+                let networks =
+                    IPV6_PREFIX_MULTIPLIERS.map(|(prefix, _)| (Ipv6Addr::from_bits(network(prefix)), prefix));
                 networks.map(|(network, prefix)| LimitKey::Client(IpAddr::V6(network), prefix)).into()
             }
             address @ IpAddr::V4(_) => vec![LimitKey::Client(address, 32)],
@@ -217,14 +218,14 @@ impl FailureLimiter {
     pub(crate) fn record_alias(&self, keys: &[LimitKey], user: LimitKey) {
         let Some(name) = keys.iter().find(|key| matches!(key, LimitKey::Name(_))) else { return };
         let mut aliases = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
-        if aliases.len() >= TRACKED_MAX {
+        if aliases.len() >= TRACKED_KEYS_MAX {
             aliases.clear();
         }
         aliases.insert(*name, user);
     }
 
     /// Returns the cost of one failure in microseconds, or `None` if there is no limit.
-    fn weight(&self, key: LimitKey) -> Option<u64> {
+    fn failure_cost(&self, key: LimitKey) -> Option<u64> {
         let per_minute = match key {
             LimitKey::Client(_, prefix) => self.limits.client_refusals.saturating_mul(multiplier(prefix)),
             LimitKey::Name(_) | LimitKey::User(_) => self.limits.user_refusals,
@@ -245,24 +246,24 @@ impl FailureLimiter {
         let free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
         keys.iter().find_map(|key| {
             let left = free_at.get(key)?.saturating_sub(now);
-            let allowed = MINUTE_MICROS.saturating_sub(self.weight(*key)?);
+            let allowed = MINUTE_MICROS.saturating_sub(self.failure_cost(*key)?);
             (left > allowed).then(|| (*key, Duration::from_micros(left.saturating_sub(allowed))))
         })
     }
 
     /// Counts a failure against all keys. `subjects` are the users and tokens that the request concerned.
-    pub fn count(&self, keys: &[LimitKey], subjects: &[LimitKey]) {
-        self.count_at(keys, subjects, self.now());
+    pub fn record_failure(&self, keys: &[LimitKey], subjects: &[LimitKey]) {
+        self.record_failure_at(keys, subjects, self.now());
     }
 
-    fn count_at(&self, keys: &[LimitKey], subjects: &[LimitKey], now: u64) {
+    fn record_failure_at(&self, keys: &[LimitKey], subjects: &[LimitKey], now: u64) {
         let mut free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
         for key in keys {
-            let Some(weight) = self.weight(*key) else { continue };
-            if free_at.len() >= TRACKED_MAX {
+            let Some(weight) = self.failure_cost(*key) else { continue };
+            if free_at.len() >= TRACKED_KEYS_MAX {
                 free_at.retain(|_, free| *free > now);
             }
-            if free_at.len() >= TRACKED_MAX {
+            if free_at.len() >= TRACKED_KEYS_MAX {
                 free_at.pop_first();
             }
             let free = free_at.entry(*key).or_insert(now);
@@ -280,7 +281,7 @@ impl FailureLimiter {
         let mut free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
         for key in keys {
             if let Some(free) = free_at.get_mut(key).filter(|free| **free > now)
-                && let Some(weight) = self.weight(*key)
+                && let Some(weight) = self.failure_cost(*key)
                 && self.refunds.claim(*key, owner, now)
             {
                 *free = free.saturating_sub(weight);
@@ -291,7 +292,7 @@ impl FailureLimiter {
 
 /// Returns the allowance multiplier for a prefix length.
 fn multiplier(prefix: u8) -> u64 {
-    NETWORKS.iter().find(|(known, _)| *known == prefix).map_or(1, |(_, times)| *times)
+    IPV6_PREFIX_MULTIPLIERS.iter().find(|(known, _)| *known == prefix).map_or(1, |(_, times)| *times)
 }
 
 /// Builds a 429 reply with `Retry-After` (RFC 6585 section 4).

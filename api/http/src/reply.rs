@@ -217,7 +217,7 @@ struct Success<V> {
 }
 
 #[derive(Serialize)]
-struct Failed<'a> {
+struct ErrorResult<'a> {
     status: bool,
     error: ErrorBody<'a>,
 }
@@ -273,7 +273,7 @@ pub fn failure(code: i32, message: &str, id: u64) -> Reply {
 }
 
 pub(crate) fn failure_with_cause(code: i32, message: &str, cause: Option<&str>, id: u64) -> Reply {
-    envelope(Failed { status: false, error: ErrorBody { code, message, cause } }, id, NO_DETAIL)
+    envelope(ErrorResult { status: false, error: ErrorBody { code, message, cause } }, id, NO_DETAIL)
         .outcome(ReplyOutcome::Refused)
 }
 

@@ -36,7 +36,7 @@ impl UserCookie {
             (
                 SessionKind::Portal,
                 secret,
-                parts.method != Method::POST || equals(&control.csrf_token, &form_secret(secret)),
+                parts.method != Method::POST || equals(&control.csrf_token, &derive_csrf_token(secret)),
             )
         } else {
             return None;
@@ -46,11 +46,11 @@ impl UserCookie {
 
     /// Returns the CSRF token for this session's forms.
     pub fn csrf(&self) -> String {
-        form_secret(self.credentials.secret.expose())
+        derive_csrf_token(self.credentials.secret.expose())
     }
 }
 
-fn form_secret(cookie: &str) -> String {
+fn derive_csrf_token(cookie: &str) -> String {
     tessera_core::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
 }
 

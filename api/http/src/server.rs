@@ -216,7 +216,7 @@ async fn run(
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
             if let Some((stream, peer)) = resolve_client(stream, peer, proxied).await {
-                connection(stream, peer, tls, routes, control).await;
+                serve_connection(stream, peer, tls, routes, control).await;
             }
             drop(permit);
         });
@@ -327,7 +327,7 @@ async fn resolve_client(
     }
 }
 
-async fn connection(
+async fn serve_connection(
     stream: TcpStream,
     peer: SocketAddr,
     tls: Option<Tls>,
@@ -339,16 +339,16 @@ async fn connection(
         return;
     }
     match tls {
-        None => http(stream, peer, routes, control).await,
+        None => serve_http(stream, peer, routes, control).await,
         Some(tls) => match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.acceptor.accept(stream)).await {
-            Ok(Ok(stream)) => http(stream, peer, routes, control).await,
+            Ok(Ok(stream)) => serve_http(stream, peer, routes, control).await,
             Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
             Err(_) => tracing::debug!("TLS handshake timed out"),
         },
     }
 }
 
-async fn http<S>(stream: S, peer: SocketAddr, routes: Routes, control: ConnectionControl)
+async fn serve_http<S>(stream: S, peer: SocketAddr, routes: Routes, control: ConnectionControl)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -420,7 +420,7 @@ mod tests {
         let routes = axum::Router::new().fallback(async || sleep(LIMIT * 2).await).into();
         let (mut client, stream) = duplex(4096);
         client.write_all(sent.as_bytes()).await.unwrap();
-        tokio::spawn(http(stream, ([127, 0, 0, 1], 1).into(), routes, phase));
+        tokio::spawn(serve_http(stream, ([127, 0, 0, 1], 1).into(), routes, phase));
         let mut read = String::new();
         timeout(Duration::from_secs(60), client.read_to_string(&mut read)).await.unwrap().unwrap();
         read

@@ -106,7 +106,7 @@ pub(crate) fn begin(
 /// Returns a 429 reply if any of these keys is over its limit.
 pub fn rate_limited(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
     let (key, time) = shared.failures.retry_after(keys)?;
-    shared.metrics.rate_limited(key.into());
+    shared.metrics.record_limit_exceeded(key.into());
     Some(rate_limit::throttled_reply(key, time))
 }
 
@@ -142,12 +142,12 @@ pub fn record_outcome(
         Some(Throttled::Failures(key, time)) => {
             shared.failures.record_alias(&keys, key);
             keys.retain(|key| matches!(key, LimitKey::Client(..)));
-            shared.failures.count(&keys, &[]);
-            shared.metrics.rate_limited(key.into());
+            shared.failures.record_failure(&keys, &[]);
+            shared.metrics.record_limit_exceeded(key.into());
             return Some(rate_limit::throttled_reply(key, time));
         }
         Some(Throttled::Writes(time)) => {
-            shared.metrics.rate_limited(Limit::Writes);
+            shared.metrics.record_limit_exceeded(Limit::Writes);
             return Some(writes::throttled_reply(time));
         }
         None if keys.is_empty() => return None,
@@ -169,7 +169,7 @@ pub fn record_outcome(
                 keys.retain(|key| !matches!(key, LimitKey::Client(..)));
             }
             subjects.extend(verified.filter(|owner| !subjects.contains(owner)));
-            shared.failures.count(&keys, &subjects);
+            shared.failures.record_failure(&keys, &subjects);
         }
     }
     None

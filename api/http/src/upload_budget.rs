@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn files_wait_for_each_other_when_memory_is_short() {
+    async fn uploads_queue_when_the_budget_is_exhausted() {
         let uploads = UploadBudget { timeout: Duration::from_millis(50), ..UploadBudget::new(1 << 30) };
         assert_eq!(uploads.max_file_size(), 64 * MIB);
         let (mut one, mut other) = (uploads.reserve(), uploads.reserve());

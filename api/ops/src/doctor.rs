@@ -61,15 +61,15 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         }
         Finding::AdminWithoutToken(administrators) => access::admins_without_token(language, administrators),
         Finding::AdminsUnchecked(resolver) => access::unchecked_resolver(language, resolver),
-        Finding::SafeDefaultOff { setting, .. } => access::safe_default(language, *setting),
+        Finding::SafeDefaultOff { setting, .. } => access::describe_safe_default(language, *setting),
         Finding::UnsignedRadius(client) => access::unsigned_radius(language, client),
         Finding::UnlimitedPairing(tokens) => access::unlimited_pairing(language, tokens),
         Finding::StaticTokens(tokens) => access::static_tokens(language, tokens),
         Finding::PlainHttp { nodes, .. } => cluster::plain_http(language, nodes),
         Finding::CertificateExpiry { certificate, nodes, expires_at, days_left } => {
-            cluster::certificate(language, *certificate, nodes, *expires_at, *days_left < 0)
+            cluster::certificate_finding(language, *certificate, nodes, *expires_at, *days_left < 0)
         }
-        Finding::NoRecentBackup(last) => cluster::backup(language, *last),
+        Finding::NoRecentBackup(last) => cluster::backup_finding(language, *last),
         Finding::NoSpareVoter { voters, unreachable } => {
             cluster::no_spare_voter(language, *voters, unreachable)
         }

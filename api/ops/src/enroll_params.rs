@@ -72,15 +72,15 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
         yubico_id: params.owned("yubico.tokenid"),
         phone: params.owned("phone"),
         email_address: params.owned("email_address"),
-        remote: remote(params)?,
-        radius: radius(params)?,
+        remote: remote_token_params(params)?,
+        radius: radius_token_params(params)?,
         phase: params.owned("phase"),
         app_id: params.owned("appid"),
         attestation: params.owned("attestationResponse"),
     })
 }
 
-fn remote(params: &Params) -> Result<UpstreamParams, Refusal> {
+fn remote_token_params(params: &Params) -> Result<UpstreamParams, Refusal> {
     Ok(UpstreamParams {
         server: params.owned("remote.server"),
         path: params.owned("remote.path"),
@@ -93,7 +93,7 @@ fn remote(params: &Params) -> Result<UpstreamParams, Refusal> {
     })
 }
 
-fn radius(params: &Params) -> Result<UpstreamParams, Refusal> {
+fn radius_token_params(params: &Params) -> Result<UpstreamParams, Refusal> {
     Ok(UpstreamParams {
         server: params.owned("radius.server"),
         user: params.owned("radius.user"),

@@ -168,7 +168,7 @@ pub fn decode_file(params: &Params, content: Vec<u8>) -> Result<SecretText, Read
 
 /// Reads the import options for this format.
 pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, ReadError> {
-    let protection = if format == Format::Pskc { protection(params)? } else { Protection::Plain };
+    let protection = if format == Format::Pskc { pskc_protection(params)? } else { Protection::Plain };
     let owners = match params.non_empty("owners") {
         None => OwnerMode::default(),
         Some(name) => OwnerMode::find(name).ok_or_else(|| {
@@ -193,7 +193,7 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
 }
 
 /// Reads the PSKC decryption options. All three parameters are required, but unused ones may be empty.
-fn protection(params: &mut Params) -> Result<Protection, ReadError> {
+fn pskc_protection(params: &mut Params) -> Result<Protection, ReadError> {
     let kind = params.text("pskc_type").map(str::to_owned);
     let password = params.take_secret("pskc_password");
     let key = params.take_secret("pskc_preshared");
@@ -298,7 +298,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_retryable_interruptions_have_a_code_and_they_keep_their_released_message() {
+    fn retryable_errors_have_stop_codes_and_stable_messages() {
         for (error, code, message) in [
             (RunError::Unavailable, "unavailable", "the cluster is not available"),
             (RunError::OutcomeUnknown, "outcome_unknown", "the outcome of the request is not known"),

@@ -70,7 +70,7 @@ impl Server {
     }
 
     pub(crate) fn record_drop(&self, reason: DropReason, peer: SocketAddr) {
-        self.shared.metrics.drops.count(reason, peer.ip(), self.shared.node.store().now());
+        self.shared.metrics.drops.record_drop(reason, peer.ip(), self.shared.node.store().now());
     }
 
     /// Authenticates a packet. `is_eligible` selects the RADIUS clients allowed on its transport.

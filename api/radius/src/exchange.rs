@@ -32,20 +32,20 @@ impl AdmittedRequest {
         let (packet, shared) = (Packet::read(&self.bytes)?, &self.server.shared);
         if packet.code == STATUS_SERVER {
             shared.node.readiness().ok()?;
-            return self.write(&packet, &RadiusAnswer::Accept(Vec::new()));
+            return self.encode_reply(&packet, &RadiusAnswer::Accept(Vec::new()));
         }
         let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
-        let answer = self.answer_with_limits(self.read(&packet)).await;
+        let answer = self.answer_with_limits(self.parse_login(&packet)).await;
         self.server.metrics.observe(outcome(&answer), begin.elapsed());
-        let reply = self.write(&packet, &answer.ok()?);
+        let reply = self.encode_reply(&packet, &answer.ok()?);
         if reply.is_none() {
             tracing::warn!(gateway = %self.client, "dropped a reply that exceeds the RADIUS size limit");
         }
         reply
     }
 
-    fn read(&self, packet: &Packet<'_>) -> RadiusLogin {
-        let non_empty = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(text);
+    fn parse_login(&self, packet: &Packet<'_>) -> RadiusLogin {
+        let non_empty = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(decode_text);
         // The key omits the port and identifier, which may change when the client retries on another node. It includes
         // the attributes in case the client reuses authenticators.
         let mut key = Sha256::new().chain_update(packet.authenticator).chain_update(self.client.as_str());
@@ -56,7 +56,7 @@ impl AdmittedRequest {
         RadiusLogin {
             radius_client: self.client.to_string(),
             user: non_empty(USER_NAME).unwrap_or_default(),
-            password: packet.password(&self.secret).map(|password| SecretText::new(text(&password))),
+            password: packet.password(&self.secret).map(|password| SecretText::new(decode_text(&password))),
             state: non_empty(STATE),
             station: non_empty(CALLING_STATION_ID),
             idempotency_key: Some(HEXLOWER.encode(&key.finalize())),
@@ -116,7 +116,7 @@ impl AdmittedRequest {
         Ok(guarded::run(&self.server.shared, limit_state, request, caller).await?.unwrap_or_default())
     }
 
-    fn write(&self, request: &Packet<'_>, answer: &RadiusAnswer) -> Option<Vec<u8>> {
+    fn encode_reply(&self, request: &Packet<'_>, answer: &RadiusAnswer) -> Option<Vec<u8>> {
         let code = match answer {
             RadiusAnswer::Accept(_) => ACCESS_ACCEPT,
             RadiusAnswer::Reject => ACCESS_REJECT,
@@ -159,7 +159,7 @@ const fn outcome(answer: &Result<RadiusAnswer, RunError>) -> ReplyOutcome {
 }
 
 /// Decodes UTF-8, falling back to Latin-1 like the HTTP API. Strips the NUL terminator that some devices send.
-fn text(bytes: &[u8]) -> String {
+fn decode_text(bytes: &[u8]) -> String {
     let bytes = bytes.strip_suffix(&[0]).unwrap_or(bytes);
     str::from_utf8(bytes).map_or_else(|_| bytes.iter().copied().map(char::from).collect(), str::to_owned)
 }

@@ -53,7 +53,7 @@ pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListen
         };
         tokio::spawn(async move {
             match handshake(&acceptor, stream).await {
-                Some((stream, certificate)) => connection(&server, stream, peer, &certificate).await,
+                Some((stream, certificate)) => serve_connection(&server, stream, peer, &certificate).await,
                 None => server.record_drop(DropReason::Handshake, peer),
             }
             drop(permit);
@@ -72,7 +72,7 @@ async fn handshake(
     Some((stream, certificate))
 }
 
-async fn connection(
+async fn serve_connection(
     server: &Arc<Server>,
     stream: TlsStream<TcpStream>,
     peer: SocketAddr,
@@ -88,7 +88,7 @@ async fn connection(
     let (replies, mut finished) = mpsc::channel::<Vec<u8>>(IN_FLIGHT_MAX);
     let read_loop = async {
         while let (Ok(permit), Some(packet)) =
-            (replies.clone().reserve_owned().await, read(&mut incoming).await)
+            (replies.clone().reserve_owned().await, read_packet(&mut incoming).await)
         {
             match server.admit(&packet, peer, is_eligible) {
                 Ok(request) => {
@@ -117,7 +117,7 @@ async fn connection(
 }
 
 /// Reads the next packet. Returns only its first four bytes if the length is invalid.
-async fn read(stream: &mut (impl AsyncRead + Unpin)) -> Option<Zeroizing<Vec<u8>>> {
+async fn read_packet(stream: &mut (impl AsyncRead + Unpin)) -> Option<Zeroizing<Vec<u8>>> {
     let head @ [_, _, high, low] = stream.read_u32().await.ok()?.to_be_bytes();
     let length = usize::from(u16::from_be_bytes([high, low]));
     let mut packet = Zeroizing::new(head.to_vec());

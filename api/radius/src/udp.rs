@@ -20,7 +20,7 @@ use tokio::net::UdpSocket;
 use crate::admission::Server;
 
 /// Receive buffer size for bursts, such as all users reconnecting after a VPN restart. The kernel may grant less.
-const QUEUE_BYTES: usize = 4 * 1024 * 1024;
+const RECEIVE_BUFFER_BYTES: usize = 4 * 1024 * 1024;
 
 pub(crate) struct Socket(UdpSocket);
 
@@ -37,7 +37,7 @@ impl Socket {
             SocketAddr::V4(_) => setsockopt(&socket, sockopt::Ipv4PacketInfo, &true)?,
             SocketAddr::V6(_) => setsockopt(&socket, sockopt::Ipv6RecvPacketInfo, &true)?,
         }
-        setsockopt(&socket, sockopt::RcvBuf, &QUEUE_BYTES)?;
+        setsockopt(&socket, sockopt::RcvBuf, &RECEIVE_BUFFER_BYTES)?;
         socket.set_nonblocking(true)?;
         UdpSocket::from_std(socket).map(Self)
     }

@@ -10,7 +10,7 @@ use std::fmt::Write as _;
 use std::hash::BuildHasher as _;
 
 /// Metrics that count per-login operations.
-const OMITTED: [&str; 3] =
+const OMITTED_METRICS: [&str; 3] =
     ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
 /// The external query counter, of which only failures are shown.
 const QUESTIONS: &str = "tessera_connector_questions_total";
@@ -52,7 +52,7 @@ pub(crate) fn redact(text: &str, rounding: &RandomRounding) -> String {
     for line in text.lines() {
         let named = line.strip_prefix("# HELP ").or_else(|| line.strip_prefix("# TYPE ")).unwrap_or(line);
         let name = named.split(['{', ' ']).next().unwrap_or_default();
-        if OMITTED.iter().any(|family| in_family(name, family)) {
+        if OMITTED_METRICS.iter().any(|family| in_family(name, family)) {
             continue;
         }
         let sample = line.rsplit_once(' ').filter(|_| !line.starts_with('#'));
@@ -64,7 +64,7 @@ pub(crate) fn redact(text: &str, rounding: &RandomRounding) -> String {
         }
         write_sums(&mut out, &mut sums);
         // Writing to a String cannot fail.
-        let _ = match step(name).zip(millionths(value)) {
+        let _ = match rounding_step(name).zip(millionths(value)) {
             Some((step, value)) => {
                 let rounded = rounding.round(series, value, step.saturating_mul(MILLION));
                 writeln!(out, "{series} {}", rounded.checked_div(MILLION).unwrap_or_default())
@@ -102,7 +102,7 @@ fn in_family(name: &str, family: &str) -> bool {
 }
 
 /// Returns the rounding step for metrics that would reveal a login's size or exact duration.
-fn step(name: &str) -> Option<u128> {
+fn rounding_step(name: &str) -> Option<u128> {
     if name.ends_with("_bytes_total") || name.ends_with("_bytes") {
         Some(BYTE_STEP)
     } else {
@@ -187,7 +187,7 @@ mod tests {
             ("tessera_node_request_seconds_count", false),
             ("tessera_raft_applied_index", false),
         ] {
-            assert_eq!(step(name).is_some(), coarse, "{name}");
+            assert_eq!(rounding_step(name).is_some(), coarse, "{name}");
         }
     }
 }

@@ -45,7 +45,12 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     let node = &call.shared.node;
     let store = node.store();
     let (metrics, status) = (store.metrics(), store.status());
-    let groups = [raft(&metrics, &status), log(&metrics), history(&metrics), consistency(&metrics, &status)];
+    let groups = [
+        raft_metrics(&metrics, &status),
+        log_metrics(&metrics),
+        history_metrics(&metrics),
+        consistency_metrics(&metrics, &status),
+    ];
     for (name, kind, help, value) in groups.into_iter().flatten() {
         write_scalar(text, name, kind, help, value);
     }
@@ -73,14 +78,14 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     ] {
         histogram(text, name, help, unit, values);
     }
-    forwarding(text, &metrics);
-    followers(text, &status, |id| store.lag(id));
-    keys(text, call);
+    write_forwarding_metrics(text, &metrics);
+    write_follower_lag(text, &status, |id| store.lag(id));
+    write_key_usage(text, call);
     family(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
     sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
 
-fn raft(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
+fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     use MetricType::{Counter, Gauge, Micros};
     let lag = status.last_log_index.saturating_sub(status.applied_index);
     vec![
@@ -130,7 +135,7 @@ fn raft(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     ]
 }
 
-fn log(metrics: &StoreMetrics) -> Vec<Line> {
+fn log_metrics(metrics: &StoreMetrics) -> Vec<Line> {
     use MetricType::{Counter, Gauge, Micros};
     vec![
         ("raft_sync_last_seconds", Micros, "Duration of the last log sync.", metrics.sync_last_micros),
@@ -162,7 +167,7 @@ fn log(metrics: &StoreMetrics) -> Vec<Line> {
     ]
 }
 
-fn history(metrics: &StoreMetrics) -> Vec<Line> {
+fn history_metrics(metrics: &StoreMetrics) -> Vec<Line> {
     use MetricType::{Counter, Gauge};
     vec![
         ("raft_history_rows", Gauge, "Number of the newest audit log row.", metrics.history_rows),
@@ -188,7 +193,7 @@ fn history(metrics: &StoreMetrics) -> Vec<Line> {
     ]
 }
 
-fn consistency(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
+fn consistency_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     use MetricType::{Counter, Gauge, Micros};
     vec![
         (
@@ -225,7 +230,7 @@ fn consistency(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     ]
 }
 
-fn forwarding(text: &mut String, metrics: &StoreMetrics) {
+fn write_forwarding_metrics(text: &mut String, metrics: &StoreMetrics) {
     let name = "raft_forwarded_total";
     family(text, name, MetricType::Counter, "Commands forwarded to the leader, by result.");
     for (result, value) in [
@@ -238,7 +243,7 @@ fn forwarding(text: &mut String, metrics: &StoreMetrics) {
 }
 
 /// Writes follower lag, which only the leader knows.
-fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Option<u64>) {
+fn write_follower_lag(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Option<u64>) {
     let name = "raft_follower_lag_entries";
     family(text, name, MetricType::Gauge, "Log entries not yet replicated to each member, on the leader.");
     if status.leader != Some(status.node_id) {
@@ -252,7 +257,7 @@ fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Optio
 }
 
 /// Writes usage metrics per cluster key, so that operators can confirm that an old key is unused after a rotation.
-fn keys(text: &mut String, call: &Call) {
+fn write_key_usage(text: &mut String, call: &Call) {
     let name = "key_uses_total";
     family(text, name, MetricType::Counter, "Encryptions and decryptions on this node, by cluster key.");
     for uses in call.shared.node.keyring().uses() {

@@ -44,7 +44,7 @@ async fn sessions_end_on_password_change_or_removal() {
     assert_eq!(admin.get("/admin/show").await.status, StatusCode::OK);
 }
 
-async fn create(admin: &Admin<'_>, name: &str, scope: &str) -> String {
+async fn create_api_key(admin: &Admin<'_>, name: &str, scope: &str) -> String {
     let new = admin.post("/admins/keys/create", &format!("name={name}&scope={scope}")).await.value();
     new["key"].as_str().unwrap().to_owned()
 }
@@ -53,7 +53,7 @@ async fn create(admin: &Admin<'_>, name: &str, scope: &str) -> String {
 async fn api_key_is_limited_to_its_scopes() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let key = create(&admin, "deploy", "admin,system:read").await;
+    let key = create_api_key(&admin, "deploy", "admin,system:read").await;
     let enroll = "type=hmac&serial=K1&genkey=1";
     for (method, path, form, status) in [
         ("POST", "/admin/init", enroll, StatusCode::OK),

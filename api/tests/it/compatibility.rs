@@ -7,7 +7,7 @@ use crate::server::Server;
 const TABLE: &str = include_str!("../../../docs/compatibility.md");
 
 /// The first segments of LinOTP's paths.
-const LINOTP: [&str; 14] = [
+const LINOTP_CONTROLLERS: [&str; 14] = [
     "validate",
     "admin",
     "system",
@@ -46,7 +46,7 @@ const EXTENSIONS: [&str; 14] = [
 async fn endpoint_table_matches_the_routes() {
     let server = Server::with_everything().await;
     let document = server.get("/openapi.json").await.json();
-    let is_linotp = |path: &str| LINOTP.iter().any(|first| path.split('/').nth(1) == Some(first));
+    let is_linotp = |path: &str| LINOTP_CONTROLLERS.iter().any(|first| path.split('/').nth(1) == Some(first));
     let served: BTreeSet<&str> = document["paths"]
         .as_object()
         .unwrap()

@@ -7,7 +7,7 @@ use tessera_core::audit::HistoryRow;
 use crate::server::{Admin, Server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_administrators_may_check() {
+async fn consistency_checks_require_an_administrator() {
     let server = Server::start().await;
     for path in ["/cluster/states", "/cluster/history"] {
         assert_eq!(server.get(path).await.status, StatusCode::UNAUTHORIZED, "{path}");

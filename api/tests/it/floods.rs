@@ -230,7 +230,7 @@ async fn unknown_radius_users_are_subject_to_the_write_limit() {
 }
 
 /// Sends 20 guesses, each followed by the `between` request, and asserts that only about `allowed` get through.
-async fn expect_no_more_guesses(server: &Server, allowed: u64, guess: [&str; 2], between: [&str; 2]) {
+async fn assert_guesses_are_limited(server: &Server, allowed: u64, guess: [&str; 2], between: [&str; 2]) {
     let (began, mut checked) = (Instant::now(), 0);
     for round in 0..20 {
         for [path, form] in [guess, between] {
@@ -246,12 +246,12 @@ async fn expect_no_more_guesses(server: &Server, allowed: u64, guess: [&str; 2],
 async fn unverified_requests_earn_no_refund() {
     let server = Server::with(settings(0, 3)).await;
     let guess = ["/manage/login", "username=admin&password=wrong"];
-    expect_no_more_guesses(&server, 3, guess, ["/manage/login", "username=admin"]).await;
+    assert_guesses_are_limited(&server, 3, guess, ["/manage/login", "username=admin"]).await;
 
     let server = Server::with(settings(3, 0)).await;
     policy(&set_up(&server).await, "authentication", "passOnNoToken").await;
     let guess = ["/validate/check", "user=alice&pass=#"];
-    expect_no_more_guesses(&server, 3, guess, ["/validate/check", "user=bob&pass=1"]).await;
+    assert_guesses_are_limited(&server, 3, guess, ["/validate/check", "user=bob&pass=1"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -270,7 +270,7 @@ async fn login_refunds_only_its_own_users_failures() {
         assert_eq!(sign_in("typo").await, StatusCode::UNAUTHORIZED);
         assert_eq!(sign_in("correct+horse").await, StatusCode::OK);
     }
-    expect_no_more_guesses(&server, 3, ["/validate/check", "user=user#&pass=1"], own).await;
+    assert_guesses_are_limited(&server, 3, ["/validate/check", "user=user#&pass=1"], own).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -35,7 +35,7 @@ async fn repeated_guesses_are_throttled() {
 
 /// Wildcards can match one token in many ways, so the limit must apply to the resolved token.
 #[tokio::test(flavor = "multi_thread")]
-async fn other_spellings_allow_no_extra_guesses() {
+async fn wildcard_serials_do_not_bypass_the_limit() {
     let server = Server::with(with_limits(0, 3)).await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
@@ -95,7 +95,7 @@ async fn passing_a_trusted_address_does_not_bypass_limits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_old_password_cannot_be_guessed_with_a_session() {
+async fn guessing_the_old_password_is_rate_limited() {
     let server = Server::with(with_limits(0, 3)).await;
     let admin = server.admin().await;
     let change = async |old: &str| {

@@ -14,7 +14,7 @@ use crate::server::{OTPS, Server, TEST_TIMEOUT};
 
 const SECRET: &str = "sixteen-letters!";
 
-fn limited() -> ApiSettings {
+fn rate_limited_settings() -> ApiSettings {
     let limits = Limits { client_refusals: 3, user_refusals: 3, trusted: Vec::new() };
     ApiSettings { limits, serves_privacyidea: true, serves_getsession: true, ..ApiSettings::default() }
 }
@@ -29,7 +29,8 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
         .post("/system/setRadiusClient", &format!("name=vpn&address=127.0.0.1&secret={SECRET}"))
         .await
         .value();
-    let (_, mut radius) = services(Api { node: server.node.clone(), settings: limited() }).unwrap();
+    let (_, mut radius) =
+        services(Api { node: server.node.clone(), settings: rate_limited_settings() }).unwrap();
     let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
     client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
     let (phase, serving) = watch::channel(ServerState::Normal);
@@ -53,7 +54,7 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn login_endpoints_share_a_limit_and_polls_earn_no_refund() {
-    let server = Server::with(limited()).await;
+    let server = Server::with(rate_limited_settings()).await;
     let admin = server.admin_with_realm().await;
     admin
         .post("/system/setPolicy", "name=p&scope=enrollment&realm=*&user=*&action=fido2_rp_id=example.org")
@@ -72,8 +73,9 @@ async fn login_endpoints_share_a_limit_and_polls_earn_no_refund() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn compatibility_apis_are_off_by_default_and_follow_their_controller() {
-    let without_admin = ApiSettings { disabled_controllers: vec!["admin".to_owned()], ..limited() };
+async fn compatibility_apis_are_opt_in_and_respect_disabled_controllers() {
+    let without_admin =
+        ApiSettings { disabled_controllers: vec!["admin".to_owned()], ..rate_limited_settings() };
     for (settings, checks) in [(ApiSettings::default(), false), (without_admin, true)] {
         let server = Server::with(settings).await;
         for path in [

@@ -69,7 +69,7 @@ const TOKENS: [(&str, &str, &str, &str); 3] = [
 ];
 
 /// Substrings whose presence in a reply would leak the realm `theirs` or its resolver, token or user.
-const SECRETS: [&str; 2] = ["theirs", "bert"];
+const LEAK_MARKERS: [&str; 2] = ["theirs", "bert"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CallerKind {
@@ -204,7 +204,7 @@ impl Line {
         let text = text.to_lowercase();
         let is_leaked =
             |secret: &&&str| text.contains(**secret) && !self.params.to_lowercase().contains(**secret);
-        let leak = SECRETS.iter().find(is_leaked).filter(|_| !may_see);
+        let leak = LEAK_MARKERS.iter().find(is_leaked).filter(|_| !may_see);
         if got == expected && leak.is_none() && !answer.status.is_server_error() {
             return None;
         }
@@ -328,7 +328,7 @@ async fn realms(server: &Server, admin: &Admin<'_>) {
 }
 
 /// Creates the tokens, or resets them.
-async fn tokens(admin: &Admin<'_>) {
+async fn reset_tokens(admin: &Admin<'_>) {
     for (serial, seed, owner, realms) in TOKENS {
         admin.post("/admin/remove", &format!("serial={serial}")).await;
         let form = format!("type=hmac&serial={serial}&otpkey={seed}&{owner}");
@@ -351,7 +351,7 @@ async fn access_matches_the_table() {
     let admin = server.admin().await;
     realms(&server, &admin).await;
     let callers = callers(&server, &admin).await;
-    tokens(&admin).await;
+    reset_tokens(&admin).await;
     let mut problems = Vec::new();
     for line in Line::all() {
         let (answered, refused): (Vec<&Caller>, Vec<&Caller>) =
@@ -370,7 +370,7 @@ async fn access_matches_the_table() {
             }
         }
         if line.is_post && ["/admin/", "/manage/"].iter().any(|prefix| line.path.starts_with(prefix)) {
-            tokens(&admin).await;
+            reset_tokens(&admin).await;
         }
     }
     let problems: Vec<String> = problems.into_iter().flatten().collect();

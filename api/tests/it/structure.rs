@@ -16,7 +16,7 @@ const GROUPS: &[(&str, &str)] = &[
 
 /// Everything `tessera-core` may be linked with. Nothing here performs I/O, reads a clock or starts a thread.
 /// `getrandom` with `libc` and `cfg-if` comes with a default feature of `aead` and is not called.
-const CORE_MAY_USE: &str = "\
+const CORE_ALLOWED_DEPENDENCIES: &str = "\
     aead aes aes-gcm block-buffer block-padding cbc cfg-if cipher cmac cmov const-oid core_detect cpubits
     cpufeatures crypto-common ctr ctutils curve25519-dalek curve25519-dalek-derive data-encoding dbl digest
     eax encoding_rs getrandom ghash hmac hybrid-array inout ipnet itoa jiff jiff-core libc md-5 memchr
@@ -40,7 +40,7 @@ fn cargo(arguments: &[&str]) -> String {
 }
 
 /// Returns the packages in the normal dependency tree of a package, down to a depth.
-fn tree(package: &str, depth: &str) -> BTreeSet<String> {
+fn dependency_tree(package: &str, depth: &str) -> BTreeSet<String> {
     let text = cargo(&["tree", "-p", package, "-e", "normal", "--prefix", "none", "--depth", depth]);
     text.lines().filter_map(|line| line.split_whitespace().next()).map(str::to_owned).collect()
 }
@@ -183,17 +183,17 @@ fn cycles_are_found_through_braces_and_super() {
 
 #[test]
 fn core_uses_only_allowed_dependencies() {
-    let mut used = tree("tessera-core", "99");
+    let mut used = dependency_tree("tessera-core", "99");
     assert!(used.remove("tessera-core"), "the tree is empty");
-    used.retain(|name| !CORE_MAY_USE.split_whitespace().any(|allowed| allowed == name));
+    used.retain(|name| !CORE_ALLOWED_DEPENDENCIES.split_whitespace().any(|allowed| allowed == name));
     assert!(used.is_empty(), "tessera-core depends on {used:?}");
 }
 
 #[test]
 fn api_does_not_depend_on_consensus_or_storage() {
-    assert!(tree("tessera-api", "1").contains("tessera-node"));
+    assert!(dependency_tree("tessera-api", "1").contains("tessera-node"));
     for name in packages().keys().filter(|name| name.starts_with("tessera-api")) {
-        let used = tree(name, "1");
+        let used = dependency_tree(name, "1");
         for forbidden in ["openraft", "sled", "tonic", "tessera-raft", "tessera-connectors"] {
             assert!(!used.contains(forbidden), "{name} depends on {forbidden}");
         }
@@ -203,13 +203,13 @@ fn api_does_not_depend_on_consensus_or_storage() {
 /// Sibling crates compile in parallel. Shared code belongs in `tessera-api-ops`.
 #[test]
 fn calls_and_web_do_not_depend_on_each_other() {
-    assert!(!tree("tessera-api-calls", "99").contains("tessera-api-web"));
-    assert!(!tree("tessera-api-web", "99").contains("tessera-api-calls"));
+    assert!(!dependency_tree("tessera-api-calls", "99").contains("tessera-api-web"));
+    assert!(!dependency_tree("tessera-api-web", "99").contains("tessera-api-calls"));
 }
 
 #[test]
 fn client_has_no_workspace_dependencies() {
-    let used = tree("tessera-client", "99");
+    let used = dependency_tree("tessera-client", "99");
     let ours: Vec<&String> = used.iter().filter(|name| name.starts_with("tessera-")).collect();
     assert_eq!(ours, ["tessera-client"]);
 }

@@ -28,8 +28,8 @@ async fn run_case(cluster: &TestCluster, case: impl AsyncFn(&Browser<'_>)) {
 async fn signing_in() {
     let cluster = TestCluster::start().await;
     run_case(&cluster, login::login_starts_a_session_and_logout_ends_it).await;
-    run_case(&cluster, login::the_second_factor_takes_three_steps_or_one).await;
-    run_case(&cluster, login::older_portals_send_everything_at_once).await;
+    run_case(&cluster, login::mfa_login_works_in_one_or_three_requests).await;
+    run_case(&cluster, login::legacy_auth_takes_all_credentials_in_one_request).await;
     run_case(&cluster, login::context_reflects_policies).await;
 }
 

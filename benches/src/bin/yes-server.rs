@@ -10,11 +10,11 @@ use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 
-const YES: &[u8] = br#"{"result": {"status": true, "value": true}}"#;
+const ACCEPT_BODY: &[u8] = br#"{"result": {"status": true, "value": true}}"#;
 
 async fn answer(request: Request<Incoming>) -> hyper::Result<Response<Full<Bytes>>> {
     request.into_body().collect().await?;
-    Ok(Response::new(Full::new(Bytes::from_static(YES))))
+    Ok(Response::new(Full::new(Bytes::from_static(ACCEPT_BODY))))
 }
 
 #[tokio::main]

@@ -148,7 +148,7 @@ mod tests {
     use crate::history::SentOtp::{Valid, Wrong};
     use crate::invariant::histories::{attempt, record};
 
-    fn reading(from: u64, to: u64, next_counter: i64, fail_count: i64) -> TokenRead {
+    fn token_read(from: u64, to: u64, next_counter: i64, fail_count: i64) -> TokenRead {
         TokenRead {
             serial: "T".into(),
             started: Duration::from_millis(from),
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[track_caller]
-    fn expect(attempts: &[Attempt], readings: &[TokenRead], violations: usize) {
+    fn assert_violation_count(attempts: &[Attempt], readings: &[TokenRead], violations: usize) {
         let record = Record { reads: readings.to_vec(), ..record(attempts) };
         let report = check(&record);
         assert_eq!(report.violations.len(), violations, "{report:?}");
@@ -173,49 +173,69 @@ mod tests {
             attempt(20, 29, 3, Wrong, Rejected),
             attempt(40, 49, 3, Valid(3), Accepted),
         ];
-        expect(&logins, &[reading(30, 39, 1, 1), reading(50, 59, 4, 0)], 0);
+        assert_violation_count(&logins, &[token_read(30, 39, 1, 1), token_read(50, 59, 4, 0)], 0);
     }
 
     #[test]
     fn detects_otp_accepted_twice() {
-        expect(&[attempt(0, 9, 1, Valid(4), Accepted), attempt(1, 8, 2, Valid(4), Accepted)], &[], 1);
+        assert_violation_count(
+            &[attempt(0, 9, 1, Valid(4), Accepted), attempt(1, 8, 2, Valid(4), Accepted)],
+            &[],
+            1,
+        );
     }
 
     #[test]
     fn detects_rejected_fresh_otp() {
-        expect(&[attempt(0, 9, 1, Valid(0), Rejected)], &[], 1);
+        assert_violation_count(&[attempt(0, 9, 1, Valid(0), Rejected)], &[], 1);
         let concurrent = [attempt(0, 9, 1, Valid(0), Rejected), attempt(0, 9, 1, Valid(0), Accepted)];
-        expect(&concurrent, &[], 0);
+        assert_violation_count(&concurrent, &[], 0);
         let too_late = [attempt(0, 9, 1, Valid(0), Rejected), attempt(10, 19, 1, Valid(0), Accepted)];
-        expect(&too_late, &[], 1);
+        assert_violation_count(&too_late, &[], 1);
     }
 
     /// Without deduplication of retried proposals, a wrong OTP is correctly rejected but counts as two failures.
     #[test]
     fn detects_rejection_counted_twice() {
         let refused = [attempt(0, 9, 1, Wrong, Rejected)];
-        expect(&refused, &[reading(10, 19, 0, 1)], 0);
-        expect(&refused, &[reading(10, 19, 0, 2)], 1);
-        expect(&refused, &[reading(10, 19, 0, 0)], 1);
-        expect(&refused, &[reading(5, 19, 0, 0)], 0);
+        assert_violation_count(&refused, &[token_read(10, 19, 0, 1)], 0);
+        assert_violation_count(&refused, &[token_read(10, 19, 0, 2)], 1);
+        assert_violation_count(&refused, &[token_read(10, 19, 0, 0)], 1);
+        assert_violation_count(&refused, &[token_read(5, 19, 0, 0)], 0);
     }
 
     /// Each response is valid on its own, but together they imply that the counter decreased.
     #[test]
     fn detects_decreasing_counter() {
         let logins = [attempt(0, 9, 1, Valid(5), Accepted), attempt(20, 29, 2, Valid(7), Accepted)];
-        expect(&logins, &[reading(10, 19, 6, 0), reading(30, 39, 8, 0)], 0);
-        expect(&logins, &[reading(10, 19, 8, 0), reading(30, 39, 6, 0)], 1);
+        assert_violation_count(&logins, &[token_read(10, 19, 6, 0), token_read(30, 39, 8, 0)], 0);
+        assert_violation_count(&logins, &[token_read(10, 19, 8, 0), token_read(30, 39, 6, 0)], 1);
     }
 
     #[test]
     fn an_unknown_outcome_explains_one_acceptance_but_not_two() {
         let unknown = attempt(0, 9, 1, Valid(2), Unavailable);
-        expect(&[unknown.clone(), attempt(10, 19, 2, Valid(2), Rejected)], &[reading(20, 29, 3, 0)], 0);
-        expect(&[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)], &[reading(20, 29, 3, 0)], 0);
+        assert_violation_count(
+            &[unknown.clone(), attempt(10, 19, 2, Valid(2), Rejected)],
+            &[token_read(20, 29, 3, 0)],
+            0,
+        );
+        assert_violation_count(
+            &[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)],
+            &[token_read(20, 29, 3, 0)],
+            0,
+        );
         // If the indeterminate attempt took effect second, it was rejected without counting as a failure.
-        expect(&[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)], &[reading(20, 29, 3, 1)], 1);
-        expect(&[unknown, attempt(10, 19, 2, Valid(2), Rejected)], &[reading(20, 29, 0, 1)], 1);
+        assert_violation_count(
+            &[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)],
+            &[token_read(20, 29, 3, 1)],
+            1,
+        );
+        assert_violation_count(
+            &[unknown, attempt(10, 19, 2, Valid(2), Rejected)],
+            &[token_read(20, 29, 0, 1)],
+            1,
+        );
     }
 
     #[test]

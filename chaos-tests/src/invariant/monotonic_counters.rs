@@ -53,7 +53,7 @@ mod tests {
     use crate::invariant::histories::{attempt, record};
 
     #[track_caller]
-    fn expect(attempts: &[Attempt], samples: &[(u64, u64, i64, i64)], violations: usize) {
+    fn assert_violation_count(attempts: &[Attempt], samples: &[(u64, u64, i64, i64)], violations: usize) {
         let reading = |(from, to, next_counter, fail_count): &(u64, u64, i64, i64)| TokenRead {
             serial: "T".into(),
             started: Duration::from_millis(*from),
@@ -67,18 +67,18 @@ mod tests {
 
     #[test]
     fn detects_decreasing_counter() {
-        expect(&[], &[(0, 1, 3, 0), (2, 3, 4, 0), (4, 5, 4, 0)], 0);
-        expect(&[], &[(0, 1, 4, 0), (2, 3, 5, 0), (4, 5, 4, 0)], 1);
-        expect(&[], &[(0, 4, 4, 0), (2, 3, 3, 0)], 0);
+        assert_violation_count(&[], &[(0, 1, 3, 0), (2, 3, 4, 0), (4, 5, 4, 0)], 0);
+        assert_violation_count(&[], &[(0, 1, 4, 0), (2, 3, 5, 0), (4, 5, 4, 0)], 1);
+        assert_violation_count(&[], &[(0, 4, 4, 0), (2, 3, 3, 0)], 0);
     }
 
     #[test]
     fn fail_counter_decreases_only_after_success() {
         let samples = [(0, 1, 3, 2), (20, 21, 3, 0)];
-        expect(&[], &samples, 1);
-        expect(&[attempt(5, 9, 1, Wrong, Rejected)], &samples, 1);
-        expect(&[attempt(5, 9, 1, Valid(3), Accepted)], &samples, 0);
-        expect(&[attempt(5, 9, 1, Valid(3), Unavailable)], &samples, 0);
-        expect(&[attempt(30, 39, 1, Valid(3), Accepted)], &samples, 1);
+        assert_violation_count(&[], &samples, 1);
+        assert_violation_count(&[attempt(5, 9, 1, Wrong, Rejected)], &samples, 1);
+        assert_violation_count(&[attempt(5, 9, 1, Valid(3), Accepted)], &samples, 0);
+        assert_violation_count(&[attempt(5, 9, 1, Valid(3), Unavailable)], &samples, 0);
+        assert_violation_count(&[attempt(30, 39, 1, Valid(3), Accepted)], &samples, 1);
     }
 }

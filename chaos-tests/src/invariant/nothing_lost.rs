@@ -27,14 +27,14 @@ pub fn violations(record: &Record, listing: &Listing) -> Vec<String> {
     }
     for (serial, attempts) in by_token {
         if let Some(counters) = listing.get(serial) {
-            found.extend(wrong_counter(serial, &attempts, *counters));
-            found.extend(wrong_fail_counter(serial, &attempts, *counters));
+            found.extend(otp_counter_violation(serial, &attempts, *counters));
+            found.extend(fail_counter_violation(serial, &attempts, *counters));
         }
     }
     found
 }
 
-fn wrong_counter(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
+fn otp_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
     let next = |attempt: &&&Attempt| attempt.counter().map(|counter| counter.saturating_add(1));
     let accepted = attempts.iter().filter(|attempt| attempt.outcome == Outcome::Accepted);
     let at_least = accepted.filter_map(|attempt| next(&attempt)).max().unwrap_or(0);
@@ -47,7 +47,7 @@ fn wrong_counter(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -
     })
 }
 
-fn wrong_fail_counter(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
+fn fail_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
     // A success resets the fail counter. Rejections after the last possible success must be counted, and those before
     // the last definite success must not.
     let last_possible_success =

@@ -72,7 +72,7 @@ mod tests {
 
     /// Checks a history in which quorum is lost at 10 s and regained at 20 s.
     #[track_caller]
-    fn expect(attempts: &[crate::history::Attempt], violations: usize, recoveries: &[u64]) {
+    fn assert_recovery_results(attempts: &[crate::history::Attempt], violations: usize, recoveries: &[u64]) {
         let majority =
             |(seconds, exists)| QuorumChange { from: Duration::from_secs(seconds), has_quorum: exists };
         let majorities = [(0, true), (10, false), (20, true)].map(majority).to_vec();
@@ -92,7 +92,7 @@ mod tests {
             attempt(21 * SECOND, 22 * SECOND, 2, Valid(2), Accepted),
             attempt(60 * SECOND, 61 * SECOND, 2, Valid(3), Accepted),
         ];
-        expect(&answered, 0, &[2000]);
+        assert_recovery_results(&answered, 0, &[2000]);
     }
 
     #[test]
@@ -103,7 +103,11 @@ mod tests {
             attempt(27 * SECOND, 150 * SECOND, 2, Valid(2), Accepted),
             attempt(200 * SECOND, 201 * SECOND, 2, Valid(3), Accepted),
         ];
-        expect(&unanswered, 1, &[130_000]);
-        expect(&[unanswered[0].clone(), unanswered[1].clone(), unanswered[3].clone()], 1, &[]);
+        assert_recovery_results(&unanswered, 1, &[130_000]);
+        assert_recovery_results(
+            &[unanswered[0].clone(), unanswered[1].clone(), unanswered[3].clone()],
+            1,
+            &[],
+        );
     }
 }

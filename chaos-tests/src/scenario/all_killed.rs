@@ -38,13 +38,13 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         load::enroll_all(&node_clients, &guessed).await?;
         let mut clients = Load::default();
         for chunk in users.chunks(8) {
-            clients.logins(chunk.to_vec(), &node_clients);
+            clients.spawn_logins(chunk.to_vec(), &node_clients);
         }
         for chunk in guessed.chunks(3) {
-            clients.guesses(chunk.to_vec(), &node_clients);
+            clients.spawn_wrong_otp_logins(chunk.to_vec(), &node_clients);
         }
         for admin in 0..6 {
-            clients.enrollments(&format!("NEW{round}-{admin}-"), rng.next_u64(), &node_clients);
+            clients.spawn_enrollments(&format!("NEW{round}-{admin}-"), rng.next_u64(), &node_clients);
         }
         cluster.wait_accepted(LOGINS_BEFORE_KILL).await?;
         wait::until("requests to be answered", || async {

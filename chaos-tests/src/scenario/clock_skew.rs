@@ -35,7 +35,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let cluster_client = cluster.cluster_client().await?;
     let tokens = Token::batch("CLOCK", 320, TokenKind::Totp, rng);
     load::enroll_all(&node_clients, &tokens).await?;
-    let mut users = Users { tokens: tokens.into_iter() };
+    let mut users = TotpTokenPool { tokens: tokens.into_iter() };
 
     // The next leader has a wrong clock, or had one a moment ago.
     let leader = cluster.leader(&cluster_client).await?;
@@ -131,11 +131,11 @@ fn step_clock(cluster: &mut Cluster, node: u64, step_ms: i64) -> Result<()> {
 }
 
 /// A pool of TOTP tokens. Each is used only once, because a second login would have to wait for the next time step.
-struct Users {
+struct TotpTokenPool {
     tokens: std::vec::IntoIter<Token>,
 }
 
-impl Users {
+impl TotpTokenPool {
     /// Logs in once on every node.
     async fn log_in(&mut self, node_clients: &[TestClient], when: &str) -> Result<()> {
         for client in node_clients {

@@ -28,7 +28,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let tokens = load::enroll_hotp(&node_clients, "GAP", CONNECTIONS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
-        clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
+        clients.spawn_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     for kill in 1..=KILLS {
         wait::pause(Duration::from_millis(rng.between(1_500, 2_000))).await;

@@ -43,7 +43,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let tokens = load::enroll_hotp(&node_clients, "ICE", 64, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(8) {
-        clients.logins(chunk.to_vec(), &others);
+        clients.spawn_logins(chunk.to_vec(), &others);
     }
     for _ in 0..2 {
         cluster.freeze(follower)?;

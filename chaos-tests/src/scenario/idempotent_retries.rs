@@ -28,7 +28,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let tokens = load::enroll_hotp(&node_clients, "RETRY", CONNECTIONS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
-        clients.retrying_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
+        clients.spawn_retrying_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     for _ in 0..KILLS {
         wait::pause(Duration::from_millis(rng.between(700, 1_500))).await;

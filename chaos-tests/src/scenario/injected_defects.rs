@@ -159,10 +159,10 @@ async fn kill_all_under_load(
     let users = load::enroll_hotp(node_clients, &format!("LOST-{name}-"), 64, rng).await?;
     let mut clients = Load::default();
     for chunk in users.chunks(8) {
-        clients.logins(chunk.to_vec(), node_clients);
+        clients.spawn_logins(chunk.to_vec(), node_clients);
     }
     for admin in 0..4 {
-        clients.enrollments(&format!("NEW-{name}-{admin}-"), rng.next_u64(), node_clients);
+        clients.spawn_enrollments(&format!("NEW-{name}-{admin}-"), rng.next_u64(), node_clients);
     }
     wait_for_requests(&clients).await?;
     cluster.kill(&cluster.running()).await?;
@@ -192,10 +192,10 @@ pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
         let guessed = load::enroll_hotp(&node_clients, "GUESSED", 16, rng).await?;
         let mut clients = Load::default();
         for chunk in users.chunks(6) {
-            clients.logins(chunk.to_vec(), targets);
+            clients.spawn_logins(chunk.to_vec(), targets);
         }
         for chunk in guessed.chunks(2) {
-            clients.guesses(chunk.to_vec(), targets);
+            clients.spawn_wrong_otp_logins(chunk.to_vec(), targets);
         }
         wait_for_requests(&clients).await?;
         for _ in 0..ROUNDS {

@@ -16,7 +16,7 @@ use crate::wait;
 const ROUNDS: u64 = 15;
 
 /// Number of clients that enroll tokens concurrently.
-const ADMINISTRATORS: u64 = 8;
+const ENROLLMENT_CLIENTS: u64 = 8;
 
 pub async fn run() -> Result<ScenarioReport> {
     scenario::run("killed_while_writing", 1, scenario).await
@@ -29,8 +29,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let mut slowest = Duration::ZERO;
     for round in 1..=rounds {
         let mut clients = Load::default();
-        for admin in 0..ADMINISTRATORS {
-            clients.enrollments(&format!("W{round}-{admin}-"), rng.next_u64(), &node_clients);
+        for admin in 0..ENROLLMENT_CLIENTS {
+            clients.spawn_enrollments(&format!("W{round}-{admin}-"), rng.next_u64(), &node_clients);
         }
         wait::until("an enrollment", || async { (clients.completed() > 0).then_some(()) }).await?;
         wait::pause(Duration::from_millis(rng.between(0, 700))).await;

@@ -38,7 +38,7 @@ pub async fn run() -> Result<ScenarioReport> {
     run_with("leader_killed", Fault::Killed, KILLS).await
 }
 
-pub async fn run_freezing() -> Result<ScenarioReport> {
+pub async fn run_with_frozen_leaders() -> Result<ScenarioReport> {
     run_with("leader_frozen", Fault::Frozen, FREEZES).await
 }
 
@@ -60,7 +60,7 @@ async fn scenario(
     let tokens = load::enroll_hotp(&node_clients, "STORM", CLIENTS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
-        clients.simultaneous_logins(chunk.to_vec(), &node_clients);
+        clients.spawn_simultaneous_logins(chunk.to_vec(), &node_clients);
     }
     disrupt_leaders(cluster, rng, fault, rounds, LOGINS_PER_ROUND).await?;
     clients.stop().await?;

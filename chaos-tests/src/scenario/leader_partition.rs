@@ -31,7 +31,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let tokens = load::enroll_hotp(&node_clients, "CUT", 48, rng).await?;
     let mut clients = Load::default();
     for (chunk, client) in tokens.chunks(8).zip(node_clients.iter().cycle()) {
-        clients.logins(chunk.to_vec(), std::slice::from_ref(client));
+        clients.spawn_logins(chunk.to_vec(), std::slice::from_ref(client));
     }
     for cut in PARTITIONS {
         let leader = cluster.wait_leader().await?;

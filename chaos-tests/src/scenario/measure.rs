@@ -62,7 +62,7 @@ pub async fn rolling_restart(times: usize) -> Result<ScenarioReport> {
             }
         }
         clients.stop().await?;
-        add_gaps(summary, "longest time without a success around each restart", gaps);
+        report_downtime(summary, "longest time without a success around each restart", gaps);
         finish(cluster, &node_clients, rng, summary).await
     };
     scenario::run_with("rolling_restart", 3, &options(), body).await
@@ -79,7 +79,7 @@ pub(super) async fn start_load(cluster: &Cluster, rng: &mut SeededRng) -> Result
     let tokens = load::enroll_hotp(&node_clients, "BUSY", CLIENTS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
-        clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
+        clients.spawn_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     Ok((clients, node_clients))
 }
@@ -113,11 +113,11 @@ async fn stop_leaders(
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
-    add_gaps(summary, "longest time without a success after each stop", gaps);
+    report_downtime(summary, "longest time without a success after each stop", gaps);
     finish(cluster, &node_clients, rng, summary).await
 }
 
-fn add_gaps(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
+fn report_downtime(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
     gaps.sort_unstable();
     let percentile = |part: usize| gaps.get((gaps.len() * part / 100).min(gaps.len().saturating_sub(1)));
     let ms = |gap: Option<&Duration>| gap.map_or(0, Duration::as_millis);

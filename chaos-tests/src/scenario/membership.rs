@@ -82,7 +82,7 @@ impl Steps<'_> {
             .find(|client| client.node == Some(id))
             .context("no client for the node")?;
         for part in chunk.chunks(TOKENS_PER_NODE / 2) {
-            self.load.logins(part.to_vec(), std::slice::from_ref(&client));
+            self.load.spawn_logins(part.to_vec(), std::slice::from_ref(&client));
         }
         Ok(())
     }

@@ -142,20 +142,20 @@ impl Tokens {
     fn clients(&self, node_clients: &[TestClient], rng: &mut SeededRng) -> Load {
         let mut clients = Load::default();
         for chunk in self.contested.chunks(20) {
-            clients.simultaneous_logins(chunk.to_vec(), node_clients);
+            clients.spawn_simultaneous_logins(chunk.to_vec(), node_clients);
         }
         for chunk in self.regular.chunks(8) {
-            clients.logins(chunk.to_vec(), node_clients);
+            clients.spawn_logins(chunk.to_vec(), node_clients);
         }
         for chunk in self.guess_targets.chunks(4) {
-            clients.guesses(chunk.to_vec(), node_clients);
+            clients.spawn_wrong_otp_logins(chunk.to_vec(), node_clients);
         }
-        clients.simultaneous_totp_logins(self.totp.clone(), node_clients);
+        clients.spawn_simultaneous_totp_logins(self.totp.clone(), node_clients);
         for admin in 0..2 {
-            clients.enrollments(&format!("NEW-{admin}-"), rng.next_u64(), node_clients);
+            clients.spawn_enrollments(&format!("NEW-{admin}-"), rng.next_u64(), node_clients);
         }
-        clients.token_reads(self.contested.clone(), node_clients);
-        clients.token_reads([self.regular.clone(), self.guess_targets.clone()].concat(), node_clients);
+        clients.spawn_token_reads(self.contested.clone(), node_clients);
+        clients.spawn_token_reads([self.regular.clone(), self.guess_targets.clone()].concat(), node_clients);
         clients
     }
 }

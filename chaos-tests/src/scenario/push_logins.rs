@@ -30,7 +30,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let phones = push_app::enroll_phones(&observer, PHONES).await?;
     let mut clients = Load::default();
     for phone in phones {
-        clients.push_logins(phone, &node_clients);
+        clients.spawn_push_logins(phone, &node_clients);
     }
     disrupt_leaders(cluster, rng, Fault::Killed, KILLS, LOGINS_PER_ROUND).await?;
     clients.stop().await?;

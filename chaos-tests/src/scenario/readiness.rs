@@ -34,7 +34,7 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
             let writer = cluster.client_for(&others).await?;
             let writes = async {
                 loop {
-                    writer.wrong_login(&guessed, "000000").await;
+                    writer.login_with_wrong_otp(&guessed, "000000").await;
                     wait::pause(Duration::from_millis(100)).await;
                 }
             };

@@ -25,7 +25,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         let users = load::enroll_hotp(&node_clients, &format!("PANIC-{round}-"), 4, rng).await?;
         let leader = cluster.wait_leader().await?;
         let mut clients = Load::default();
-        clients.logins(users, &node_clients);
+        clients.spawn_logins(users, &node_clients);
         let started = cluster.history().now();
         cluster.history().mark_down(leader);
         cluster.set_fault(leader, panic)?;

@@ -48,7 +48,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let tokens = load::enroll_hotp(&node_clients, "ROLL", CONNECTIONS * TOKENS_PER_CLIENT, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
-        clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
+        clients.spawn_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     wait::pause(Duration::from_secs(1)).await;
     let leader = cluster.leader(&cluster_client).await?;

@@ -6,7 +6,7 @@ scenarios! {
     #[ignore = "chaos: freezes real nodes"]
     frozen_follower_does_not_disrupt_the_cluster: frozen_follower::run();
     #[ignore = "chaos: freezes real nodes"]
-    resumed_leader_accepts_no_replays: leader_killed::run_freezing();
+    resumed_leader_accepts_no_replays: leader_killed::run_with_frozen_leaders();
     #[ignore = "chaos: stalls the disks of real nodes"]
     node_with_hung_disk_is_reported_as_not_ready: readiness::hung_disk();
 }

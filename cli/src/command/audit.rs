@@ -106,7 +106,7 @@ async fn verify_nodes(connected: AdminClient, format: Format) -> anyhow::Result<
     for node in status.nodes {
         nodes.push(verify_signed(&connected.client, node.id, node.api_url).await);
     }
-    let mut findings: Vec<String> = nodes.iter().filter_map(violation).collect();
+    let mut findings: Vec<String> = nodes.iter().filter_map(describe_violation).collect();
     if findings.is_empty()
         && let Some(difference) = first_difference(&connected.client, &nodes).await?
     {
@@ -168,7 +168,7 @@ async fn verify(client: &Client, node: String, url: String) -> NodeResult {
     }
 }
 
-fn violation(outcome: &NodeResult) -> Option<String> {
+fn describe_violation(outcome: &NodeResult) -> Option<String> {
     if outcome.is_unsigned() {
         return Some(format!("node {}: no row of the audit log is signed", outcome.node));
     }
@@ -286,21 +286,21 @@ mod tests {
         for (signed, result) in [(0, "NOT SIGNED"), (10, "NOT SIGNED"), (11, "good")] {
             let outcome = NodeResult { signed, ..outcome(None) };
             assert_eq!(
-                (row(&outcome)[6].as_str(), violation(&outcome).is_none()),
+                (row(&outcome)[6].as_str(), describe_violation(&outcome).is_none()),
                 (result, result == "good")
             );
         }
         let broken = NodeResult { signed: 0, ..outcome(Some(31)) };
-        assert_eq!(violation(&broken).unwrap(), "node 2: row 31 is missing");
+        assert_eq!(describe_violation(&broken).unwrap(), "node 2: row 31 is missing");
     }
 
     #[test]
     fn reports_the_first_bad_row() {
-        assert_eq!(violation(&outcome(None)), None);
-        assert_eq!(violation(&outcome(Some(31))).unwrap(), "node 2: row 31 is missing");
+        assert_eq!(describe_violation(&outcome(None)), None);
+        assert_eq!(describe_violation(&outcome(Some(31))).unwrap(), "node 2: row 31 is missing");
         assert_eq!(row(&outcome(Some(31)))[2..], ["11", "30", "20", "abababababababab", "BAD from row 31"]);
         assert_eq!(row(&outcome(None))[6], "good");
         let unreachable = NodeResult { check: None, problem: Some("x".to_owned()), ..outcome(None) };
-        assert_eq!((row(&unreachable)[6].as_str(), violation(&unreachable)), ("unreachable", None));
+        assert_eq!((row(&unreachable)[6].as_str(), describe_violation(&unreachable)), ("unreachable", None));
     }
 }

@@ -141,7 +141,7 @@ impl Connection {
     }
 
     /// Returns the saved session for `--url`, or the default session if no URL was given.
-    pub(super) fn saved(&self) -> anyhow::Result<Option<SavedSession>> {
+    pub(super) fn saved_session(&self) -> anyhow::Result<Option<SavedSession>> {
         Ok(Self::sessions()?.for_urls(&self.url).cloned())
     }
 
@@ -163,7 +163,7 @@ impl Connection {
     /// Returns the `--url` values, or else the URLs of the saved session.
     pub(super) fn urls(&self) -> anyhow::Result<Vec<String>> {
         if self.url.is_empty() {
-            return Ok(self.saved()?.map(|saved| saved.urls).unwrap_or_default());
+            return Ok(self.saved_session()?.map(|saved| saved.urls).unwrap_or_default());
         }
         Ok(self.url.clone())
     }
@@ -180,7 +180,7 @@ impl Connection {
 
     /// Builds a client for `urls` that reuses another client's session.
     pub(super) fn with_session(&self, urls: &[String], session: Option<Session>) -> anyhow::Result<Client> {
-        let builder = self.builder(urls, self.explicit_ca_or(|| self.saved().ok()??.ca)?)?;
+        let builder = self.builder(urls, self.explicit_ca_or(|| self.saved_session().ok()??.ca)?)?;
         Ok(match session {
             Some(session) => builder.session(session).build()?,
             None => builder.build()?,
@@ -217,7 +217,7 @@ impl Connection {
     }
 
     fn resume(&self, user: Option<&str>) -> anyhow::Result<AdminClient> {
-        let saved = self.saved()?;
+        let saved = self.saved_session()?;
         let builder = self.builder(&self.urls()?, self.explicit_ca_or(|| saved.as_ref()?.ca.clone())?)?;
         let saved = saved.filter(|saved| user.is_none_or(|user| user == saved.session.user));
         let session = saved.ok_or_else(|| self.not_logged_in())?.session;

@@ -17,7 +17,7 @@ use crate::output::{self, Format};
 const NODES_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The start of the server's error message when the administrator must also supply an OTP.
-const NEEDS_OTP: &str = "The OTP of your token is needed";
+const OTP_REQUIRED_PREFIX: &str = "The OTP of your token is needed";
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera login --url https://otp1:7480 --url https://otp2:7480\n  \
@@ -57,7 +57,7 @@ impl Login {
         let client = connection.anonymous()?;
         let (user, password) = credentials(&connection)?;
         let session = match client.login(&user, password.expose()).await {
-            Err(ClientError::NotAuthenticated { message }) if message.starts_with(NEEDS_OTP) => {
+            Err(ClientError::NotAuthenticated { message }) if message.starts_with(OTP_REQUIRED_PREFIX) => {
                 anyhow::ensure!(prompt::is_interactive(), "{message}");
                 let otp = prompt::ask_secret(&format!("OTP for {user}"))?;
                 client.login_with_otp(&user, password.expose(), otp.expose()).await?
@@ -77,7 +77,7 @@ fn credentials(connection: &Connection) -> anyhow::Result<(String, Secret)> {
         Some(user) => user.clone(),
         None => {
             // Ignore an unreadable session file: the login replaces it.
-            let last = connection.saved().ok().flatten().map(|saved| saved.session.user);
+            let last = connection.saved_session().ok().flatten().map(|saved| saved.session.user);
             prompt::ask("Administrator", last.as_deref().unwrap_or("admin"))?
         }
     };
@@ -103,7 +103,7 @@ async fn nodes(client: &Client) -> Vec<String> {
 fn select_session(url: &str, connection: &Connection) -> anyhow::Result<()> {
     let path = session_file::path()
         .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;
-    if !session_file::choose(&path, &[url.to_owned()])? {
+    if !session_file::set_default(&path, &[url.to_owned()])? {
         return Err(Connection { url: vec![url.to_owned()], ..connection.clone() }.not_logged_in().into());
     }
     output::result(

@@ -317,7 +317,7 @@ impl Import {
 }
 
 impl Check {
-    fn question(self) -> PolicyQuestion {
+    fn into_query(self) -> PolicyQuestion {
         PolicyQuestion {
             scope: self.scope,
             action: self.action,
@@ -328,7 +328,7 @@ impl Check {
     }
 
     async fn explain(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let explanations = client.explain_policy(&self.question()).await?;
+        let explanations = client.explain_policy(&self.into_query()).await?;
         if format == Format::Json {
             let rows = explanations.iter().map(|entry| {
                 json!({ "policy": value(&entry.policy), "counts": entry.counts, "reason": entry.reason })
@@ -343,7 +343,7 @@ impl Check {
     }
 
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let answer = client.check_policy(&self.question()).await?;
+        let answer = client.check_policy(&self.into_query()).await?;
         if format == Format::Json {
             let policies: Vec<Value> = answer.policies.iter().map(value).collect();
             return output::json(

@@ -106,7 +106,7 @@ impl Sessions {
     }
 
     /// Makes the session that matches `urls` the default. Returns `false` if there is none.
-    fn choose(&mut self, urls: &[String]) -> bool {
+    fn set_default(&mut self, urls: &[String]) -> bool {
         let Some(selected) = self.for_urls(urls).map(|saved| saved.urls.clone()) else { return false };
         let all: Vec<SavedSession> = self.current.take().into_iter().chain(self.others.drain(..)).collect();
         let (mut chosen, others): (Vec<SavedSession>, Vec<SavedSession>) =
@@ -163,8 +163,8 @@ pub(super) fn renew(path: &Path, before: &Session, after: Session) -> anyhow::Re
 }
 
 /// Makes the saved session that matches `urls` the default. Returns `false` if there is none.
-pub(super) fn choose(path: &Path, urls: &[String]) -> anyhow::Result<bool> {
-    change(path, |sessions| sessions.choose(urls))
+pub(super) fn set_default(path: &Path, urls: &[String]) -> anyhow::Result<bool> {
+    change(path, |sessions| sessions.set_default(urls))
 }
 
 /// Deletes the session that was created by a login at `urls`.
@@ -298,10 +298,11 @@ mod tests {
                 && sessions.by_login_url(&urls("https://new")).is_none()
         );
         assert!(
-            choose(&path, &urls("https://live2")).unwrap() && !choose(&path, &urls("https://no")).unwrap()
+            set_default(&path, &urls("https://live2")).unwrap()
+                && !set_default(&path, &urls("https://no")).unwrap()
         );
         assert_eq!((token(&path, "").as_deref(), load(&path).unwrap().all().count()), (Some("live"), 2));
-        assert!(choose(&path, &urls("https://test3")).unwrap(), "a node's URL must match");
+        assert!(set_default(&path, &urls("https://test3")).unwrap(), "a node's URL must match");
         forget(&path, &urls("https://test1")).unwrap();
         assert_eq!(token(&path, ""), None, "the next command would reach another cluster");
         add(&path, saved("https://live2", "again")).unwrap();
@@ -373,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn the_session_of_an_earlier_version_is_used() {
+    fn a_session_file_from_an_older_version_is_accepted() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
         let text = r#"{"urls":["http://a"],"session":{"user":"admin","url":"http://a","access_token":"t","csrf_token":"c"}}"#;

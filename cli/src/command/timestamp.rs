@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_ends_with_its_last_minute() {
+    fn an_end_date_without_a_time_defaults_to_23_59() {
         // date -u -d '2026-12-01 23:59' +%s
         for text in ["2026-12-01", "2026-12-01 23:59"] {
             assert_eq!(Timestamp::read(text, NOW).unwrap().last_minute(), 1_796_169_540, "{text}");

@@ -128,7 +128,7 @@ impl Import {
         if self.confirmation.needs_prompt() {
             let preview =
                 with_elapsed_time("reading", client.preview_users(&parameters, &name, &content)).await?;
-            let removed = removed(&preview.changes);
+            let removed = format_removed_users(&preview.changes);
             if !removed.is_empty() {
                 self.confirmation.confirm(&format!("This removes {removed}. Continue?"))?;
             }
@@ -163,7 +163,7 @@ fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
         output::table(&head, first.iter().map(user_cells));
         output::line("");
     }
-    let removed = removed(changes);
+    let removed = format_removed_users(changes);
     if !removed.is_empty() {
         output::line(&format!("would remove {removed}"));
     }
@@ -172,7 +172,7 @@ fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
 }
 
 /// Lists the logins of the first few removed users, followed by a count of the rest.
-fn removed(changes: &ImportedUsers) -> String {
+fn format_removed_users(changes: &ImportedUsers) -> String {
     let mut names: Vec<String> = changes.deleted.values().take(REMOVED_LISTED_MAX).cloned().collect();
     let more = changes.deleted.len().saturating_sub(names.len());
     if more > 0 {

@@ -103,7 +103,7 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
         return format!("{user_label} cannot log in: {}", diagnosis.reason);
     };
     let why = match reason {
-        Reason::Ready => return describe_ready(&user_label, diagnosis.last_login.as_ref(), code),
+        Reason::Ready => return describe_unblocked_user(&user_label, diagnosis.last_login.as_ref(), code),
         Reason::Locked => {
             "the token is locked after too many wrong PINs or OTPs; `tessera token reset` unlocks it"
         }
@@ -137,7 +137,7 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
 }
 
 /// Describes a user who is able to log in, based on the result of the last login.
-fn describe_ready(user_label: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
+fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
     let Some(login) = last else { return format!("nothing prevents {user_label} from logging in") };
     match login.result.as_str() {
         "accepted" => {

@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_gets_whole_words_and_no_empty_columns() {
+    fn terminal_layout_keeps_words_whole_and_drops_empty_columns() {
         let header = ["ROW", "TIME (UTC)", "ACTION", "OK", "USER", "ADMINISTRATOR", "DETAIL"];
         let row = [
             "27",

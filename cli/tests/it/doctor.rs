@@ -43,7 +43,7 @@ fn codes(findings: &[Value]) -> Vec<&str> {
 }
 
 /// Commands that weaken the configuration, each paired with the finding that it triggers.
-const WEAKNESSES: [(&str, &str); 13] = [
+const MISCONFIGURATIONS: [(&str, &str); 13] = [
     ("config set PassOnUserNotFound True", "pass_on_user_not_found"),
     ("config set PassOnUserNoToken True", "pass_on_user_no_token"),
     ("config delete security.userservice_factor", "userservice_factor_off"),
@@ -73,7 +73,7 @@ fn each_printed_fix_removes_its_finding() {
     let mut expected = vec!["admin_mfa_missing", "admin_without_token", "no_recent_backup", "plain_http"];
     assert_eq!(codes(&shell.doctor().1), expected, "a new cluster");
 
-    for (command, code) in WEAKNESSES {
+    for (command, code) in MISCONFIGURATIONS {
         shell.run(&format!("tessera {command}"));
         expected.push(code);
     }

@@ -88,7 +88,7 @@ impl Fixture {
 }
 
 #[test]
-fn many_tokens_are_changed_listed_and_programmed() {
+fn bulk_changes_otp_lists_and_device_programming_work() {
     let fixture = Fixture::open();
     change_by_filter(&fixture);
     list_next_otps(&fixture);

@@ -84,7 +84,7 @@ async fn set_resolvers(env: &Fixture, dead: &Blackhole) {
 }
 
 /// Adds message providers, as well as tokens that are validated by external servers.
-async fn set_servers(env: &Fixture, dead: &Blackhole, mail_port: u16) {
+async fn add_external_services(env: &Fixture, dead: &Blackhole, mail_port: u16) {
     let (port, url) = (dead.port(), format!("http://127.0.0.1:{}", dead.port()));
     let sms = json!({ "server": "127.0.0.1", "port": port, "system_id": "otp", "password": "x" }).to_string();
     let mail =
@@ -135,7 +135,7 @@ async fn logins_do_not_wait_for_unrelated_servers() {
     env.clients[0].set_realm("office", &[&resolver]).await.unwrap();
     set_resolvers(&env, &dead).await;
     let mail_server = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    set_servers(&env, &dead, mail_server.local_addr().unwrap().port()).await;
+    add_external_services(&env, &dead, mail_server.local_addr().unwrap().port()).await;
     let log_in = async |otp: &str| {
         for user in ["ada", "ben"] {
             env.check_with(user, &format!("1234{otp}"), &[("realm", "office")], true).await;

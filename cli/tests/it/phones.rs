@@ -9,7 +9,7 @@ const PHONES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/phones.py");
 
 #[test]
 #[ignore = "servers: needs Python with PyNaCl and cryptography"]
-fn phones_pair_and_answer_at_any_node() {
+fn phones_can_pair_and_answer_challenges_on_any_node() {
     require(python(), &["-c", "import nacl, cryptography"]);
     let temp = tempfile::tempdir().unwrap();
     let mut env = DevCluster::start(temp.path(), "phones", 3);

@@ -37,7 +37,7 @@ fn set_up_machine(directory: &Path) {
 }
 
 #[test]
-fn a_removed_node_discards_its_identity_without_the_cluster() {
+fn a_removed_node_discards_its_identity_even_if_the_cluster_is_down() {
     let (closed_port, directory) = (ClosedPort::new(), tempfile::tempdir().unwrap());
     set_up_machine(directory.path());
     let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();

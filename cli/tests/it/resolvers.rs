@@ -18,7 +18,7 @@ database.commit()
 
 #[test]
 #[ignore = "servers: needs python3"]
-fn a_database_and_a_directory_are_added_at_a_terminal() {
+fn sql_and_ldap_resolvers_can_be_added_interactively() {
     require("python3", &["-c", "import sqlite3"]);
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);

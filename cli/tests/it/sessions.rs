@@ -11,7 +11,7 @@ use crate::operator::Operator;
 use crate::support::{stderr, stdout, tessera};
 
 #[test]
-fn sessions_at_several_clusters_are_chosen_and_ended() {
+fn can_switch_between_clusters_and_log_out_of_each() {
     let temp = tempfile::tempdir().unwrap();
     let (live, test) = (DevCluster::start(temp.path(), "live", 2), DevCluster::start(temp.path(), "test", 1));
     let home = temp.path().join("person");

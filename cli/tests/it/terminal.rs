@@ -38,7 +38,7 @@ fn terminals_get_prompts_and_compact_output() {
     assert!(output.contains("Password for admin: ") && !output.contains(PASSWORD), "{output}");
     populate(&operator, temp.path());
     gets_errors_for_missing_objects(&operator);
-    gets_the_short_form(&operator);
+    prints_compact_output(&operator);
     enrolls_a_phone(&operator);
     confirms_removals(&operator);
 }
@@ -147,7 +147,7 @@ fn gets_errors_for_missing_objects(operator: &Operator<'_>) {
 }
 
 /// Terminals get the short form, while scripts get the full, stable output.
-fn gets_the_short_form(operator: &Operator<'_>) {
+fn prints_compact_output(operator: &Operator<'_>) {
     for arguments in [&["realm", "list"][..], &["user", "list"]] {
         let (piped, (_, output)) = (operator.run_ok(arguments), operator.run_on_terminal(arguments, ""));
         assert!(piped.contains("useridresolver.") && piped.contains(".staff"), "{piped}");

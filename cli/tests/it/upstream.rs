@@ -13,7 +13,7 @@ const PIN: &str = "local";
 
 impl Fixture {
     /// Replaces hans's token with one that is validated by an upstream server.
-    async fn upstream(&self, token_type: &str, parameters: &[(&str, &str)]) {
+    async fn enroll_upstream_token(&self, token_type: &str, parameters: &[(&str, &str)]) {
         let _ = self.post(0, "/admin/remove", &[("serial", "U1")]).await;
         let own = [("type", token_type), ("serial", "U1"), ("pin", PIN), ("user", "hans")];
         self.post(1, "/admin/init", &[&own, parameters].concat()).await.unwrap();
@@ -50,7 +50,7 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let bare = [("serial", "T1"), ("otpkey", SECOND_SEED), ("realm", "r1")];
     second.post(0, "/admin/init", &bare).await.unwrap();
-    env.upstream("remote", &[("remote.server", &url), ("remote.serial", "T1")]).await;
+    env.enroll_upstream_token("remote", &[("remote.server", &url), ("remote.serial", "T1")]).await;
     let with_pin = |otp: &str| format!("{PIN}{otp}");
     env.check("hans", &with_pin(SECOND_OTPS[0]), true).await;
     env.policy_node += 1;
@@ -65,7 +65,8 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     // The upstream cluster now also checks the PIN. Its PIN is 1234.
     second.reenroll("H1", SECOND_SEED, "hans").await;
     let remote_user = [("remote.user", "hans"), ("remote.realm", "r1"), ("remote.local_checkpin", "0")];
-    env.upstream("remote", &[&[("remote.server", url.as_str())][..], &remote_user].concat()).await;
+    env.enroll_upstream_token("remote", &[&[("remote.server", url.as_str())][..], &remote_user].concat())
+        .await;
     env.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
     let pass = format!("1234{}", SECOND_OTPS[0]);
     let reply = env.validate(&[("user", "hans"), ("pass", &pass), ("auth_info", "true")]).await;
@@ -81,7 +82,7 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
 
     let closed_port = ClosedPort::new();
     let dead_url = closed_port.url();
-    env.upstream("remote", &[("remote.server", &dead_url), ("remote.serial", "T1")]).await;
+    env.enroll_upstream_token("remote", &[("remote.server", &dead_url), ("remote.serial", "T1")]).await;
     env.assert_upstream_down(&with_pin(SECOND_OTPS[2])).await;
 }
 
@@ -95,21 +96,25 @@ async fn radius_tokens_are_checked_by_freeradius() {
     let params =
         |user, secret| [("radius.server", server.as_str()), ("radius.user", user), ("radius.secret", secret)];
     env.post(2, "/system/setConfig", &[("RADIUS_NAS_IDENTIFIER", "otp")]).await.unwrap();
-    env.upstream("radius", &params("hans", SECRET)).await;
+    env.enroll_upstream_token("radius", &params("hans", SECRET)).await;
     env.check("hans", PASSWORD, true).await;
     env.check("hans", "wrong", false).await;
-    env.upstream("radius", &[&params("max", SECRET)[..], &[("radius.local_checkpin", "1")]].concat()).await;
+    env.enroll_upstream_token(
+        "radius",
+        &[&params("max", SECRET)[..], &[("radius.local_checkpin", "1")]].concat(),
+    )
+    .await;
     for (pass, accepted) in
         [(format!("{PIN}{OTP}"), true), (format!("{PIN}000000"), false), (OTP.to_owned(), false)]
     {
         env.check("hans", &pass, accepted).await;
     }
-    env.upstream("radius", &params("eva", SECRET)).await;
+    env.enroll_upstream_token("radius", &params("eva", SECRET)).await;
     assert_eq!(env.answer_challenge("anything", "4711").await, "Enter code");
 
-    env.upstream("radius", &params("hans", "another secret")).await;
+    env.enroll_upstream_token("radius", &params("hans", "another secret")).await;
     env.assert_upstream_down(PASSWORD).await;
-    env.upstream("radius", &params("hans", SECRET)).await;
+    env.enroll_upstream_token("radius", &params("hans", SECRET)).await;
     env.check("hans", PASSWORD, true).await;
     drop(radius);
     env.assert_upstream_down(PASSWORD).await;

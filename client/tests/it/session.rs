@@ -48,8 +48,8 @@ fn auth_headers(request: &RecordedRequest) -> (Option<&str>, Option<&str>) {
     (request.header("cookie"), request.header("x-csrf-token"))
 }
 
-const FIRST: &str = "access_token_cookie=jwt-1; csrf_access_token=csrf-1";
-const SECOND: &str = "access_token_cookie=jwt-2; csrf_access_token=csrf-2";
+const INITIAL_COOKIES: &str = "access_token_cookie=jwt-1; csrf_access_token=csrf-1";
+const RENEWED_COOKIES: &str = "access_token_cookie=jwt-2; csrf_access_token=csrf-2";
 
 #[tokio::test]
 async fn csrf_token_is_sent_only_on_post_and_any_reply_renews_the_session() {
@@ -61,13 +61,13 @@ async fn csrf_token_is_sent_only_on_post_and_any_reply_renews_the_session() {
     let received = server.received();
     let [login, post, get, after] = received.as_slice() else { panic!("{received:?}") };
     assert_eq!(auth_headers(login), (None, None));
-    assert_eq!((post.method.as_str(), auth_headers(post)), ("POST", (Some(FIRST), Some("csrf-1"))));
-    assert_eq!((get.method.as_str(), auth_headers(get)), ("GET", (Some(FIRST), None)));
-    assert_eq!(auth_headers(after), (Some(SECOND), Some("csrf-2")));
+    assert_eq!((post.method.as_str(), auth_headers(post)), ("POST", (Some(INITIAL_COOKIES), Some("csrf-1"))));
+    assert_eq!((get.method.as_str(), auth_headers(get)), ("GET", (Some(INITIAL_COOKIES), None)));
+    assert_eq!(auth_headers(after), (Some(RENEWED_COOKIES), Some("csrf-2")));
 }
 
 #[tokio::test]
-async fn a_refused_login_is_an_error_without_the_password() {
+async fn login_error_does_not_contain_the_password() {
     let (_server, client) = with_client(server).await;
     let error = client.login("admin", "falsch").await.unwrap_err();
     assert!(
@@ -85,7 +85,7 @@ async fn a_session_can_be_resumed_by_another_client_on_another_node() {
     let session: Session = serde_json::from_str(&stored).unwrap();
     let client = builder().url(&second.url).session(session).build().unwrap();
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
-    assert_eq!(auth_headers(&second.received()[0]), (Some(FIRST), Some("csrf-1")));
+    assert_eq!(auth_headers(&second.received()[0]), (Some(INITIAL_COOKIES), Some("csrf-1")));
 }
 
 #[tokio::test]
@@ -108,7 +108,7 @@ async fn logout_discards_the_session() {
     assert!(client.session().is_none());
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
     let received = server.received();
-    assert_eq!(auth_headers(&received[1]), (Some(FIRST), Some("csrf-1")));
+    assert_eq!(auth_headers(&received[1]), (Some(INITIAL_COOKIES), Some("csrf-1")));
     assert_eq!(auth_headers(&received[2]), (None, None));
 }
 

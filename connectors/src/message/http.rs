@@ -355,7 +355,7 @@ fn substitute(target: &mut Value, placeholder: &str, value: &str) {
 const TWILIO_FIELDS: [&str; 3] = ["accountSid", "authToken", "callerNumber"];
 
 /// Places a call through the voice service and returns the reply.
-pub(super) async fn call(
+pub(super) async fn place_voice_call(
     settings: &Settings,
     to: &str,
     text: &CallText,

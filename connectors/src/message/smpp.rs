@@ -18,7 +18,7 @@ const HAS_HEADER: u8 = 0x40;
 /// Payload bytes per SMS; a segment header takes 6 of them (3GPP TS 23.040, section 9.2.3.24). More characters fit
 /// only in the 7-bit alphabet (TS 23.038), and not every SMSC converts ISO 8859-1 to it.
 const TEXT_MAX: usize = 140;
-const PART_MAX: usize = 134;
+const SEGMENT_BYTES_MAX: usize = 134;
 /// `data_coding` for ISO 8859-1 (SMPP 3.4, section 5.2.19).
 const LATIN_1: u8 = 3;
 /// `data_coding` for all other text, at two bytes per character.
@@ -71,7 +71,7 @@ fn encode_text(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<
 fn parts(coding: u8, text: &[u8]) -> Vec<&[u8]> {
     let (mut parts, mut rest) = (Vec::new(), text);
     while !rest.is_empty() {
-        let mut end = PART_MAX.min(rest.len());
+        let mut end = SEGMENT_BYTES_MAX.min(rest.len());
         let begins_pair = |byte: &u8| (0xd8..0xdc).contains(byte);
         if coding == UCS_2 && end < rest.len() && rest.get(end.saturating_sub(2)).is_some_and(begins_pair) {
             end -= 2;

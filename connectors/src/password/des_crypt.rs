@@ -100,9 +100,12 @@ pub(super) fn recognizes_extended(stored: &str) -> bool {
 }
 
 /// Hashes `password` with the rounds and salt at the start of `stored`, a hash of the extended scheme.
-pub(super) fn hash_like_extended(stored: &str, password: &[u8]) -> Result<String, UnusableHash> {
+pub(super) fn hash_extended_with_stored_params(
+    stored: &str,
+    password: &[u8],
+) -> Result<String, UnusableHash> {
     let (rounds, salt) = (stored.get(1..5), stored.get(5..9));
-    let rounds = rounds.and_then(number).ok_or(UnusableHash::Malformed)?;
+    let rounds = rounds.and_then(decode_digits).ok_or(UnusableHash::Malformed)?;
     let exchange = salt.and_then(salt_mask).ok_or(UnusableHash::Malformed)?;
     let rounds = u32::try_from(rounds).unwrap_or(u32::MAX);
     if rounds == 0 {
@@ -112,19 +115,19 @@ pub(super) fn hash_like_extended(stored: &str, password: &[u8]) -> Result<String
         return Err(UnusableHash::TooManyRounds);
     }
     let mut chunks = password.chunks(PASSWORD_CHARACTERS);
-    let first = key_of(chunks.next().unwrap_or_default());
-    let key = chunks.fold(first, |key, chunk| encrypt(key, &schedule(key), 0) ^ key_of(chunk));
+    let first = key_from_password(chunks.next().unwrap_or_default());
+    let key = chunks.fold(first, |key, chunk| encrypt(key, &key_schedule(key), 0) ^ key_from_password(chunk));
     let mut text = stored.get(..9).unwrap_or_default().to_owned();
-    push_checksum(&mut text, &schedule(key), exchange, rounds);
+    push_checksum(&mut text, &key_schedule(key), exchange, rounds);
     Ok(text)
 }
 
 /// Hashes `password` with the salt at the start of `stored`.
-pub(super) fn hash_like(stored: &str, password: &[u8]) -> Result<String, UnusableHash> {
+pub(super) fn hash_with_stored_params(stored: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let salt = stored.get(..SALT_LENGTH).ok_or(UnusableHash::Malformed)?;
     let exchange = salt_mask(salt).ok_or(UnusableHash::Malformed)?;
     let mut text = salt.to_owned();
-    push_checksum(&mut text, &schedule(key_of(password)), exchange, ENCRYPTIONS);
+    push_checksum(&mut text, &key_schedule(key_from_password(password)), exchange, ENCRYPTIONS);
     Ok(text)
 }
 
@@ -137,7 +140,7 @@ fn push_checksum(text: &mut String, round_keys: &[u64; 16], exchange: u64, encry
 }
 
 /// Decodes digits, least significant first.
-fn number(digits: &str) -> Option<u64> {
+fn decode_digits(digits: &str) -> Option<u64> {
     digits
         .bytes()
         .rev()
@@ -148,18 +151,18 @@ fn number(digits: &str) -> Option<u64> {
 ///
 /// Bit `k` of the salt, counted from the lowest bit of its first character, selects bit `k + 1` of the expansion.
 fn salt_mask(salt: &str) -> Option<u64> {
-    let number = number(salt)?;
+    let number = decode_digits(salt)?;
     Some((0..24).fold(0, |mask, bit| (mask << 1) | ((number >> bit) & 1)))
 }
 
 /// Builds the DES key from the low seven bits of the first eight characters.
-fn key_of(password: &[u8]) -> u64 {
+fn key_from_password(password: &[u8]) -> u64 {
     let padded = password.iter().copied().chain(std::iter::repeat(0)).take(PASSWORD_CHARACTERS);
     padded.fold(0, |key, byte| (key << 8) | u64::from(byte << 1))
 }
 
 /// Derives the sixteen 48-bit round keys.
-fn schedule(key: u64) -> [u64; 16] {
+fn key_schedule(key: u64) -> [u64; 16] {
     let chosen = permute(key, 64, &KEY_CHOICE_1);
     let (mut left, mut right) = (chosen >> 28, chosen & 0x0fff_ffff);
     KEY_SHIFTS.map(|shift| {
@@ -186,12 +189,12 @@ fn round_function(half: u64, key: u64, exchange: u64) -> u64 {
     let selected = S_BOXES
         .iter()
         .enumerate()
-        .fold(0, |selected, (index, table)| (selected << 4) | select(table, mixed >> (42 - 6 * index)));
+        .fold(0, |selected, (index, table)| (selected << 4) | s_box_lookup(table, mixed >> (42 - 6 * index)));
     permute(selected, 32, &ROUND_PERMUTATION)
 }
 
 /// Looks up six bits in an S-box: the outer two select the row, the inner four the column.
-fn select(table: &[u8; 64], bits: u64) -> u64 {
+fn s_box_lookup(table: &[u8; 64], bits: u64) -> u64 {
     let row = ((bits >> 4) & 2) | (bits & 1);
     let column = (bits >> 1) & 0xf;
     let index = usize::try_from(row * 16 + column).unwrap_or_default();

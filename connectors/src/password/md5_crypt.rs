@@ -12,7 +12,7 @@ const ROUNDS: u32 = 1000;
 const DIGEST_ORDER: [&[usize]; 6] = [&[0, 6, 12], &[1, 7, 13], &[2, 8, 14], &[3, 9, 15], &[4, 10, 5], &[11]];
 
 /// Hashes `password` with the salt of `rest`, the part of a stored hash after the marker.
-pub(super) fn hash_like(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
+pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (salt, _) = split_salt(rest, SALT_MAX, CHECKSUM_LENGTH)?;
     let mut digest = first_digest(password, salt.as_bytes());
     for round in 0..ROUNDS {

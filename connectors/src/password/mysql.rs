@@ -12,7 +12,7 @@ pub(super) fn recognizes(stored: &str) -> bool {
 }
 
 /// Hashes `password` with the same scheme as `stored`, as upper-case hex. Returns `None` for an unknown scheme.
-pub(super) fn hash_like(stored: &str, password: &[u8]) -> Option<String> {
+pub(super) fn hash_with_stored_scheme(stored: &str, password: &[u8]) -> Option<String> {
     if stored.strip_prefix('*').is_some_and(|rest| is_hex(rest, 40)) {
         return Some(format!("*{}", HEXUPPER.encode(&Sha1::digest(Sha1::digest(password)))));
     }

@@ -16,7 +16,7 @@ pub(super) fn recognizes(stored: &str) -> bool {
 }
 
 /// Hashes `password` with the rounds and salt of `stored`.
-pub(super) fn hash_like(stored: &str, password: &[u8]) -> Result<String, UnusableHash> {
+pub(super) fn hash_with_stored_params(stored: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let settings = stored.get(..3 + 1 + SALT_LENGTH).ok_or(UnusableHash::Malformed)?;
     let salt = settings.get(4..).ok_or(UnusableHash::Malformed)?;
     if stored.len() != settings.len() + CHECKSUM_LENGTH {

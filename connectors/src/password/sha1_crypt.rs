@@ -14,7 +14,7 @@ const DIGEST_ORDER: [&[usize]; 7] =
     [&[0, 1, 2], &[3, 4, 5], &[6, 7, 8], &[9, 10, 11], &[12, 13, 14], &[15, 16, 17], &[18, 19, 0]];
 
 /// Hashes `password` with the rounds and salt of `rest`, the part of a stored hash after the marker.
-pub(super) fn hash_like(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
+pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (rounds, rest) = rest.split_once('$').ok_or(UnusableHash::Malformed)?;
     let rounds = parse_rounds(rounds)?;
     let (salt, _) = split_salt(rest, SALT_MAX, CHECKSUM_LENGTH)?;

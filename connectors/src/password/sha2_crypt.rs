@@ -52,14 +52,14 @@ const DIGEST_ORDER_512: [&[usize]; 22] = [
 ];
 
 /// Hashes `password` with the rounds and salt of `rest`, the part of a sha256-crypt hash after the marker.
-pub(super) fn hash_like_256(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
+pub(super) fn sha256_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (params, salt) = parse(rest, CHECKSUM_LENGTH_256)?;
     let digest = sha_crypt::sha256_crypt(password, salt.as_bytes(), params);
     Ok(render(MARKER_256, rest, &digest, &DIGEST_ORDER_256))
 }
 
 /// Hashes `password` with the rounds and salt of `rest`, the part of a sha512-crypt hash after the marker.
-pub(super) fn hash_like_512(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
+pub(super) fn sha512_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (params, salt) = parse(rest, CHECKSUM_LENGTH_512)?;
     let digest = sha_crypt::sha512_crypt(password, salt.as_bytes(), params);
     Ok(render(MARKER_512, rest, &digest, &DIGEST_ORDER_512))

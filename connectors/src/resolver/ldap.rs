@@ -46,9 +46,9 @@ const NO_ATTRIBUTE: &str = "1.1";
 const ANY_ENTRY: &str = "(objectClass=*)";
 
 /// Attributes with the time of the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
-const PASSWORD_TIMES: [&str; 3] = ["pwdChangedTime", "pwdLastSet", "krbLastPwdChange"];
+const PASSWORD_CHANGED_ATTRS: [&str; 3] = ["pwdChangedTime", "pwdLastSet", "krbLastPwdChange"];
 /// Attributes with an entry's modification time: microseconds in `OpenLDAP`, otherwise seconds (RFC 4512, 3.4.4).
-const ENTRY_TIMES: [&str; 2] = ["entryCSN", "modifyTimestamp"];
+const ENTRY_MODIFIED_ATTRS: [&str; 2] = ["entryCSN", "modifyTimestamp"];
 
 /// Looks up users on demand, without keeping a copy of the directory.
 #[derive(Debug)]
@@ -236,7 +236,7 @@ impl LdapResolver {
     /// Returns a user's groups, including nested ones. Requires Active Directory; an entry lists only direct groups.
     async fn groups_of(&self, dn: &str, deadline: Instant) -> Result<Vec<String>, DirectoryError> {
         let base = domain_of(dn).unwrap_or(&self.config().base);
-        let query = self.query(base, Scope::Subtree, filter::in_chain("member", dn));
+        let query = self.query(base, Scope::Subtree, filter::nested_membership_filter("member", dn));
         let query = Query { attributes: vec![NO_ATTRIBUTE.to_owned()], ..query };
         let found = self.lookup(&query, deadline, true).await?;
         if found.truncated || found.entries.len() > GROUPS_MAX {
@@ -257,10 +257,14 @@ impl LdapResolver {
 
     /// Returns when the password last changed. Falls back to the entry's modification time, because not every
     /// directory records password changes or exposes them to the service account.
-    async fn password_time(&self, uid: &UserId) -> Result<String, DirectoryError> {
+    async fn password_changed_at(&self, uid: &UserId) -> Result<String, DirectoryError> {
         let deadline = Instant::now() + LOOKUP_TIMEOUT;
         let Some(dn) = self.dn_of(uid, deadline).await? else { return Ok(String::new()) };
-        let attributes = PASSWORD_TIMES.iter().chain(&ENTRY_TIMES).map(|name| (*name).to_owned()).collect();
+        let attributes = PASSWORD_CHANGED_ATTRS
+            .iter()
+            .chain(&ENTRY_MODIFIED_ATTRS)
+            .map(|name| (*name).to_owned())
+            .collect();
         let query = Query { attributes, ..self.query(&dn, Scope::Base, ANY_ENTRY.to_owned()) };
         let Some(entry) = self.find(&query, deadline).await?.entries.into_iter().next() else {
             return Ok(String::new());
@@ -268,9 +272,9 @@ impl LdapResolver {
         let times = |names: &[&str]| {
             names.iter().filter_map(|name| entry.first_value(name)).collect::<Vec<_>>().join(" ")
         };
-        Ok(Some(times(&PASSWORD_TIMES))
+        Ok(Some(times(&PASSWORD_CHANGED_ATTRS))
             .filter(|times| !times.is_empty())
-            .unwrap_or_else(|| times(&ENTRY_TIMES)))
+            .unwrap_or_else(|| times(&ENTRY_MODIFIED_ATTRS)))
     }
 
     async fn verify_password(
@@ -409,7 +413,7 @@ impl UserIdResolver for LdapResolver {
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
-        self.run(async move { self.password_time(uid).await.map(SecretText::new) })
+        self.run(async move { self.password_changed_at(uid).await.map(SecretText::new) })
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {

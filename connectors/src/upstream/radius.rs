@@ -27,24 +27,24 @@ const RETRY_INTERVAL: Duration = UNRESPONSIVE_AFTER;
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 8;
 /// Limit on servers that are remembered as having sent a Message-Authenticator.
-const SIGNERS_MAX: usize = 10_000;
+const SIGNING_SERVERS_MAX: usize = 10_000;
 
 /// State learned about RADIUS servers since this node started.
 #[derive(Debug, Default)]
 pub(crate) struct RadiusState {
-    signers: Signers,
+    signers: SigningServers,
     /// Tracked per address, because some addresses of a host may be unreachable.
     health: ServerHealth,
 }
 
 /// The servers that have sent a Message-Authenticator.
 #[derive(Debug, Default)]
-struct Signers(Mutex<HashSet<(String, u16)>>);
+struct SigningServers(Mutex<HashSet<(String, u16)>>);
 
-impl Signers {
+impl SigningServers {
     fn add(&self, server: &Server<'_>) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if state.len() < SIGNERS_MAX {
+        if state.len() < SIGNING_SERVERS_MAX {
             state.insert(server.name());
         }
     }
@@ -148,7 +148,7 @@ async fn exchange(
 /// Decides whether to accept replies without a Message-Authenticator.
 struct SignaturePolicy<'a> {
     server: &'a Server<'a>,
-    signers: &'a Signers,
+    signers: &'a SigningServers,
     has_refused: AtomicBool,
 }
 

@@ -125,7 +125,7 @@ async fn invalid_replies_are_reported_without_the_password() {
 /// The error must tell the administrator why logins fail.
 #[tokio::test]
 #[ignore = "servers: needs openssl"]
-async fn a_server_with_an_unknown_certificate_gets_no_password() {
+async fn password_is_not_sent_to_untrusted_server() {
     let _clock = Clock::stop();
     let server = TlsServer::start();
     let answer = ask(vec![format!("https://{}/validate/check", server.address)]).await;

@@ -22,7 +22,7 @@ struct Counts {
     /// The 1-based sequence number of the newest connection.
     newest: AtomicUsize,
     /// The sequence number of the newest connection on which a packet was dropped.
-    lossy: AtomicUsize,
+    newest_with_loss: AtomicUsize,
     /// Packets that are being delayed.
     delayed: AtomicUsize,
 }
@@ -78,7 +78,7 @@ impl FaultyProxy {
 
     /// Returns true if the newest connection has lost a packet, so its client will never get a response.
     pub(crate) fn is_stalled(&self) -> bool {
-        let lossy = self.counts.lossy.load(Ordering::Relaxed);
+        let lossy = self.counts.newest_with_loss.load(Ordering::Relaxed);
         lossy > 0 && lossy == self.counts.newest.load(Ordering::Relaxed)
     }
 }
@@ -90,7 +90,7 @@ async fn forward(
     number: usize,
     counts: Arc<Counts>,
 ) {
-    let Counts { generation: forgotten, lossy, delayed, .. } = &*counts;
+    let Counts { generation: forgotten, newest_with_loss: lossy, delayed, .. } = &*counts;
     let initial_generation = forgotten.load(Ordering::Relaxed);
     let (mut packet, mut passed) = ([0; 4096], 0);
     while let Ok(length @ 1..) = from.read(&mut packet).await {

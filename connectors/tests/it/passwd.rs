@@ -194,7 +194,7 @@ fn unusable_files_are_rejected() {
 }
 
 #[tokio::test]
-async fn every_kind_of_change_is_noticed() {
+async fn all_kinds_of_file_changes_are_detected() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     let users = dir.path().join("users");
 

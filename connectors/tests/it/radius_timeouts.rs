@@ -45,7 +45,7 @@ async fn answer(socket: &UdpSocket, code: u8, go: Option<&Notify>, done: &Notify
 }
 
 /// Waits for requests to time out. The first 1.2 s pass in real time; after that the clock is fast-forwarded.
-async fn wait_out<T>(clock: &Clock, requests: impl Future<Output = T>) -> T {
+async fn wait_for_timeouts<T>(clock: &Clock, requests: impl Future<Output = T>) -> T {
     let mut requests = Box::pin(requests);
     assert!(
         clock.run(timeout(Duration::from_millis(1250), &mut requests)).await.is_err(),
@@ -94,7 +94,7 @@ async fn down_server_is_still_tried() {
     // The server ignores requests with a wrong secret. That must not affect requests with the right one.
     let (wrong, right) = (login(&[&server(port, "another", false)]), login(&[&right]));
     for _ in 0..3 {
-        let answer = wait_out(&clock, connectors.answer(&wrong, &keys)).await;
+        let answer = wait_for_timeouts(&clock, connectors.answer(&wrong, &keys)).await;
         assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
     }
     assert_eq!(connectors.status().blocked_servers, 1);
@@ -104,7 +104,7 @@ async fn down_server_is_still_tried() {
         assert!(matches!(connectors.answer(question, &keys).await, Answer::Unavailable(_)));
         started.elapsed()
     };
-    let (short_wait, fully) = wait_out(&clock, join(waited(&wrong), waited(&right))).await;
+    let (short_wait, fully) = wait_for_timeouts(&clock, join(waited(&wrong), waited(&right))).await;
     assert!(short_wait < TIMEOUT && fully >= TIMEOUT, "{short_wait:?} {fully:?}");
 
     let mut request = [0; 4096];

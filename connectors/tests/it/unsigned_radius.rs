@@ -116,7 +116,7 @@ async fn server_that_signed_once_must_keep_signing() {
 
 /// A forged reply must not get through because its request was sent before the server was known to sign.
 #[tokio::test]
-async fn requirement_applies_to_requests_in_flight() {
+async fn signature_requirement_applies_to_in_flight_requests() {
     let clock = Clock::stop();
     let server = Server::start().await;
     let connectors = Arc::new(Connectors::new(PathBuf::new()));

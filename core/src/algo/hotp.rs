@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn first_of_several_counters_with_the_same_value_is_found() {
+    fn search_returns_the_first_matching_counter() {
         let hotp = hotp(b"12345678901234567890", 4);
         let code = hotp.code(0);
         let again = hotp.find(code.as_str(), 1..WINDOW_MAX).unwrap();

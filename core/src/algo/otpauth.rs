@@ -55,13 +55,16 @@ impl Placeholders<'_> {
 /// Form-encodes `text`; spaces become `+`.
 #[must_use]
 pub fn form_encoded(text: &str) -> String {
-    text.split(' ').map(|word| utf8_percent_encode(word, VALUE).to_string()).collect::<Vec<_>>().join("+")
+    text.split(' ')
+        .map(|word| utf8_percent_encode(word, ESCAPED_IN_VALUE).to_string())
+        .collect::<Vec<_>>()
+        .join("+")
 }
 
 /// Everything but the unreserved characters of RFC 3986.
-const VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+const ESCAPED_IN_VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 /// Characters to escape in the label, where `/` is also allowed.
-const LABEL: &AsciiSet = &VALUE.remove(b'/');
+const ESCAPED_IN_LABEL: &AsciiSet = &ESCAPED_IN_VALUE.remove(b'/');
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MovingFactor {
@@ -148,7 +151,7 @@ fn query(content: &Otpauth<'_>) -> SecretText {
         MovingFactor::Period(30) | MovingFactor::Slot => {}
         MovingFactor::Period(seconds) => parameter("period", &seconds),
     }
-    parameter("issuer", &utf8_percent_encode(content.issuer, VALUE));
+    parameter("issuer", &utf8_percent_encode(content.issuer, ESCAPED_IN_VALUE));
     SecretText::new(query)
 }
 
@@ -157,7 +160,7 @@ fn label(issuer: &str, account: &str, max_len: usize) -> String {
     let mut label = String::new();
     let mut buffer = [0; 4];
     let encoded = |c: char, label: &mut String, buffer: &mut [u8; 4]| {
-        let piece = percent_encode(c.encode_utf8(buffer).as_bytes(), LABEL).to_string();
+        let piece = percent_encode(c.encode_utf8(buffer).as_bytes(), ESCAPED_IN_LABEL).to_string();
         let fits = label.len() + piece.len() <= max_len;
         if fits {
             label.push_str(&piece);
@@ -253,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn placeholders_are_filled_once() {
+    fn placeholders_are_not_expanded_recursively() {
         let names = Placeholders { login: "alice<s>", realm: "corp", serial: "A1", description: "blue" };
         for (template, expected) in [
             ("<u>", "alice<s>"),

@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn attributes_have_to_fill_the_packet() {
+    fn attribute_lengths_must_match_packet_length() {
         for length in [0, 1, 5, 7, 255] {
             let mut bytes = hex(LOGIN);
             bytes[51] = length;

@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn shift_counts_whole_steps_from_the_unshifted_clock() {
+    fn clock_drift_is_a_whole_number_of_steps() {
         assert_eq!(clock_drift(37_037_037, 1_111_111_109, 30), Some(30));
         assert_eq!(clock_drift(37_037_036, 1_111_111_109, 30), Some(0));
         assert_eq!(clock_drift(37_037_035, 1_111_111_109, 30), Some(-30));

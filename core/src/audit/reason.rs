@@ -146,7 +146,7 @@ mod tests {
 
     /// When adding a reason, append a line to the fixture file. Never change or remove existing lines.
     #[test]
-    fn codes_and_sentences_are_frozen() {
+    fn codes_and_messages_never_change() {
         let lines: Vec<String> = FailureReason::ALL
             .iter()
             .map(|reason| format!("{}\t{}", reason.code(), reason.sentence()))
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn every_reason_is_decoded_from_its_code_and_its_sentence() {
+    fn every_reason_is_decoded_from_its_code_and_its_message() {
         for &reason in FailureReason::ALL {
             assert_eq!(FailureReason::from_code(reason.code()), Some(reason));
             let sentence = reason.sentence_with("17");

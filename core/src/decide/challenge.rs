@@ -32,7 +32,7 @@ pub(crate) fn unexpired_for_token(
 ) -> Vec<StoredChallenge> {
     let keys = cx.view.index(&IndexKey::ChallengesOfToken(serial.clone()));
     let configuration = cx.view.configuration();
-    let mut found = read(cx, &keys);
+    let mut found = load_challenges(cx, &keys);
     found.retain(|challenge| {
         !is_expired(&configuration.settings, token, &challenge.record, cx.facts.now)
             && transaction.is_none_or(|requested| {
@@ -45,19 +45,19 @@ pub(crate) fn unexpired_for_token(
 /// Returns all stored challenges of a token, newest first, including expired ones.
 pub(crate) fn all_for_token(cx: &mut Context<'_>, serial: &Serial) -> Vec<StoredChallenge> {
     let keys = cx.view.index(&IndexKey::ChallengesOfToken(serial.clone()));
-    read(cx, &keys)
+    load_challenges(cx, &keys)
 }
 
 /// Returns the challenges of a transaction, newest first, including expired ones.
 pub(crate) fn find_by_transaction(cx: &mut Context<'_>, transaction: &str) -> Vec<StoredChallenge> {
     let keys = cx.view.index(&IndexKey::ChallengesOfTransaction(root_of(transaction)));
     let configuration = cx.view.configuration();
-    let mut found = read(cx, &keys);
+    let mut found = load_challenges(cx, &keys);
     found.retain(|challenge| matches_transaction(&configuration.settings, &challenge.id, transaction));
     found
 }
 
-fn read(cx: &mut Context<'_>, keys: &[Key]) -> Vec<StoredChallenge> {
+fn load_challenges(cx: &mut Context<'_>, keys: &[Key]) -> Vec<StoredChallenge> {
     let mut found: Vec<StoredChallenge> = Vec::with_capacity(keys.len());
     for key in keys {
         let created = cx.view.read(key).map(|slot| slot.created);
@@ -100,7 +100,7 @@ pub(crate) fn is_expired(
 /// Closes a correctly answered challenge and marks it valid. A polling client treats that as a successful login.
 pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
     consume(cx, answered, by_phone);
-    update(cx, answered, |record| {
+    update_challenge(cx, answered, |record| {
         record.open = false;
         record.received = true;
         record.valid = true;
@@ -120,20 +120,20 @@ pub(crate) fn consume(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone
         token.is_some_and(|token| token.token_type.rules().cooldown(&configuration.settings).is_some());
     let mut keys = cx.view.index(&IndexKey::ChallengesOfToken(answered.record.serial.clone()));
     keys.extend(cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone())));
-    for other in read(cx, &keys).into_iter().filter(|other| other.record.open) {
+    for other in load_challenges(cx, &keys).into_iter().filter(|other| other.record.open) {
         let is_older =
             !by_phone && other.record.serial == answered.record.serial && other.created < answered.created;
         if is_older
             || transaction_root(&other.id) == root
             || (sends_codes && answered.record.is_copy_of(&other.record))
         {
-            update(cx, &other, |record| record.open = false);
+            update_challenge(cx, &other, |record| record.open = false);
         }
     }
 }
 
 pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
-    update(cx, answered, |record| {
+    update_challenge(cx, answered, |record| {
         record.open = false;
         record.received = true;
         record.valid = false;
@@ -143,14 +143,14 @@ pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
 }
 
 pub(crate) fn replace_data(cx: &mut Context<'_>, challenge: &StoredChallenge, data: &str) {
-    update(cx, challenge, |record| record.data = data.into());
+    update_challenge(cx, challenge, |record| record.data = data.into());
 }
 
 /// Records a wrong answer on each open challenge and returns the highest resulting count.
 pub(crate) fn record_wrong_answer(cx: &mut Context<'_>, challenges: &[StoredChallenge]) -> u32 {
     let mut highest = 0;
     for challenge in challenges.iter().filter(|challenge| challenge.record.open) {
-        update(cx, challenge, |record| {
+        update_challenge(cx, challenge, |record| {
             record.received = true;
             record.valid = false;
             record.received_count = record.received_count.saturating_add(1);
@@ -160,7 +160,11 @@ pub(crate) fn record_wrong_answer(cx: &mut Context<'_>, challenges: &[StoredChal
     highest
 }
 
-fn update(cx: &mut Context<'_>, challenge: &StoredChallenge, change: impl FnOnce(&mut ChallengeV1)) {
+fn update_challenge(
+    cx: &mut Context<'_>,
+    challenge: &StoredChallenge,
+    change: impl FnOnce(&mut ChallengeV1),
+) {
     let mut record = ChallengeV1::clone(&challenge.record);
     change(&mut record);
     cx.view.put(Key::Challenge(challenge.id.clone()), Record::Challenge(Arc::new(record)));

@@ -203,7 +203,7 @@ fn query_users(
     question: Question,
 ) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
     match cx.ask(question)?.users()? {
-        Ok(users) => Ok(Some(users.iter().map(with_composed_login).collect())),
+        Ok(users) => Ok(Some(users.iter().map(with_normalized_login).collect())),
         Err(_) => {
             record_unavailable(cx, &resolver.spec);
             Ok(None)
@@ -214,13 +214,13 @@ fn query_users(
 /// Extracts the lookup result from a resolver's answer. Returns `None` if the resolver was unavailable.
 fn lookup_from_answer(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
     Ok(answer.user()?.ok().map(|found| match found {
-        Some(entry) => UserLookup::Entry(with_composed_login(entry)),
+        Some(entry) => UserLookup::Entry(with_normalized_login(entry)),
         None => UserLookup::Absent,
     }))
 }
 
 /// Normalizes the login name to NFC, because policies and searches compare it with user input.
-fn with_composed_login(entry: &Arc<UserEntry>) -> Arc<UserEntry> {
+fn with_normalized_login(entry: &Arc<UserEntry>) -> Arc<UserEntry> {
     match composed(&entry.login) {
         Cow::Borrowed(_) => entry.clone(),
         Cow::Owned(login) => Arc::new(UserEntry { login, ..UserEntry::clone(entry) }),

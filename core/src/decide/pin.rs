@@ -1,7 +1,7 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
 use super::auth_context::AuthContext;
-use super::policy_lookup::{PolicyTarget, value, value_at};
+use super::policy_lookup::{PolicyTarget, value, value_for_entry_point};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::{Refusal, Stop};
@@ -31,7 +31,7 @@ pub fn otp_pin_mode(
         let mode = if is_legacy_mode {
             value(cx, &OTPPIN, target)?
         } else {
-            value_at(cx, auth.entry, &OTPPIN, target)?
+            value_for_entry_point(cx, auth.entry, &OTPPIN, target)?
         };
         return Ok(mode.unwrap_or_default());
     }
@@ -186,15 +186,15 @@ pub fn is_token_pin(
 ///
 /// Such text is neither compared nor sent anywhere: each try would count as a wrong password and could lock a token or
 /// an account.
-pub(crate) fn is_unreadable(cx: &mut Context<'_>, submitted: &str) -> bool {
+pub(crate) fn has_encoding_errors(cx: &mut Context<'_>, submitted: &str) -> bool {
     let is_unreadable = is_garbled(submitted);
-    if is_unreadable && !cx.audit.info.contains(UNREADABLE) {
-        cx.note(UNREADABLE);
+    if is_unreadable && !cx.audit.info.contains(ENCODING_ERROR_MESSAGE) {
+        cx.note(ENCODING_ERROR_MESSAGE);
     }
     is_unreadable
 }
 
-const UNREADABLE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
+const ENCODING_ERROR_MESSAGE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
 
 /// Returns the stored form of a PIN: encrypted if `reversible`, otherwise hashed.
 ///
@@ -278,7 +278,7 @@ impl<'a> PinCheck<'a> {
     /// tokens needs only one resolver query.
     fn verify_password(&mut self, cx: &mut Context<'_>, password: &str) -> Result<bool, Stop> {
         let Some(user) = self.user else { return Ok(false) };
-        if is_unreadable(cx, password) {
+        if has_encoding_errors(cx, password) {
             return Ok(false);
         }
         let password = SecretText::from(password);
@@ -304,7 +304,7 @@ pub(crate) fn verify_password(
     submitted: Option<&SecretText>,
 ) -> Result<bool, Stop> {
     let Some(password) = submitted.filter(|password| !password.expose().is_empty()) else { return Ok(false) };
-    if is_unreadable(cx, password.expose()) {
+    if has_encoding_errors(cx, password.expose()) {
         return Ok(false);
     }
     let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };

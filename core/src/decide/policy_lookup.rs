@@ -231,7 +231,7 @@ pub(crate) fn has_explicit_realm<T: ActionValue>(
 
 /// Like [`value`], for a login at an entry point. Wildcard-realm policies are meant for users and do not apply to admin
 /// sign-in.
-pub(crate) fn value_at<T: ActionValue>(
+pub(crate) fn value_for_entry_point<T: ActionValue>(
     cx: &mut Context<'_>,
     entry: EntryPoint,
     action: &Action<T>,

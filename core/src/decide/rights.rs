@@ -152,7 +152,7 @@ impl GrantedRealms {
     /// The action must be granted in every realm that the token leaves. Otherwise an administrator of one realm could
     /// take the token away from the administrators of the others.
     pub(crate) fn check_move(&self, action: &str, token: &TokenV1, realms: &[RealmName]) -> Result<(), Stop> {
-        self.check_realmless(action, realms)?;
+        self.check_empty_realm_list(action, realms)?;
         let denied_realm =
             token.realms.iter().find(|realm| !realms.contains(realm) && !self.has_realm(realm));
         denied_realm.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
@@ -160,7 +160,7 @@ impl GrantedRealms {
 
     /// Rejects an empty realm list unless the action is granted everywhere, because such a token is valid in all
     /// realms.
-    pub(crate) fn check_realmless(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
+    pub(crate) fn check_empty_realm_list(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
         if realms.is_empty() && *self != Self::Everywhere {
             return Err(denied(
                 action,
@@ -257,7 +257,7 @@ pub(crate) fn require_card_access(
     Err(denied(&name, &format!("token {serial}")))
 }
 
-pub(crate) fn denied_user(action: &Action<bool>, params: &UserParams) -> Stop {
+pub(crate) fn user_access_denied(action: &Action<bool>, params: &UserParams) -> Stop {
     denied(action.name, &describe(params))
 }
 
@@ -268,7 +268,7 @@ pub(crate) fn require_user(
     user: &UserResolution,
 ) -> Result<(), Stop> {
     let granted = granted_realms(cx, &[action.name])?;
-    if granted.has_user(cx, params, user) { Ok(()) } else { Err(denied_user(action, params)) }
+    if granted.has_user(cx, params, user) { Ok(()) } else { Err(user_access_denied(action, params)) }
 }
 
 /// Requires permission on the selected tokens if a serial was given, otherwise on the user.
@@ -293,7 +293,7 @@ pub(crate) fn require_selection(
 
 /// Requires permission to enroll a token and returns the granted realms. At least one realm must be granted, and the
 /// user and any existing token must be in one of them.
-pub(crate) fn require_init(
+pub(crate) fn require_enroll_permission(
     cx: &mut Context<'_>,
     token_type: TokenType,
     params: &UserParams,

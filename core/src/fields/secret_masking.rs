@@ -11,22 +11,26 @@ const SECRET_NAMES: [&str; 9] =
     ["password", "passwd", "secret", "token", "authorization", "apikey", "api_key", "api-key", "x-auth"];
 
 /// Occurs in the PEM header of every private key.
-const PRIVATE_KEY: &str = "PRIVATE KEY-----";
+const PRIVATE_KEY_MARKER: &str = "PRIVATE KEY-----";
 
 /// Replaces every secret with asterisks.
 pub fn mask(config: &mut Value) {
-    walk(config, false);
+    mask_recursively(config, false);
 }
 
-fn walk(value: &mut Value, in_secret: bool) {
+fn mask_recursively(value: &mut Value, in_secret: bool) {
     match value {
         Value::Object(members) => {
             for (name, member) in members {
-                walk(member, in_secret || is_secret(name));
+                mask_recursively(member, in_secret || is_secret(name));
             }
         }
-        Value::Array(elements) => elements.iter_mut().for_each(|element| walk(element, in_secret)),
-        Value::String(text) if in_secret || text.contains(PRIVATE_KEY) => *text = SECRET_MASK.to_owned(),
+        Value::Array(elements) => {
+            elements.iter_mut().for_each(|element| mask_recursively(element, in_secret))
+        }
+        Value::String(text) if in_secret || text.contains(PRIVATE_KEY_MARKER) => {
+            *text = SECRET_MASK.to_owned()
+        }
         Value::Number(_) if in_secret => *value = Value::from(SECRET_MASK),
         Value::String(text) => {
             if let Some(redacted) = masked(text) {
@@ -49,20 +53,20 @@ pub fn is_secret(name: &str) -> bool {
 pub fn redact_response(response: &str, config: &Value) -> String {
     let (mut redacted, mut output) = (config.clone(), response.to_owned());
     mask(&mut redacted);
-    hide(&mut output, config, &redacted);
+    redact_secrets(&mut output, config, &redacted);
     output
 }
 
-fn hide(text: &mut String, value: &Value, redacted: &Value) {
+fn redact_secrets(text: &mut String, value: &Value, redacted: &Value) {
     match (value, redacted) {
         (Value::Object(members), Value::Object(redacted)) => {
             for (member, redacted) in members.values().zip(redacted.values()) {
-                hide(text, member, redacted);
+                redact_secrets(text, member, redacted);
             }
         }
         (Value::Array(elements), Value::Array(redacted)) => {
             for (element, redacted) in elements.iter().zip(redacted) {
-                hide(text, element, redacted);
+                redact_secrets(text, element, redacted);
             }
         }
         (Value::String(secret), Value::String(redacted)) if secret != redacted => {

@@ -1,7 +1,7 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
 use super::csv_reader::{self, column_name, without_apostrophe};
-use super::normalize::{self, OWNER, PIN, SERIAL};
+use super::normalize::{self, OWNER_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
 
@@ -26,13 +26,13 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         let names = || cells.iter().map(|cell| column_name(cell));
         let find_column = |known: &[&str]| names().position(|name| known.contains(&name.as_str()));
         if all.is_empty()
-            && let (Some(serial), Some(login)) = (find_column(&SERIAL), find_column(&OWNER))
+            && let (Some(serial), Some(login)) = (find_column(&SERIAL_HEADERS), find_column(&OWNER_HEADERS))
         {
-            (serial_at, login_at, pin_at) = (serial, login, find_column(&PIN));
+            (serial_at, login_at, pin_at) = (serial, login, find_column(&PIN_HEADERS));
             width = Some(cells.len());
             continue;
         }
-        if all.is_empty() && width.is_none() && find_column(&SERIAL).is_some() {
+        if all.is_empty() && width.is_none() && find_column(&SERIAL_HEADERS).is_some() {
             return Err(ImportError::at(line_number, "missing a column named user, login, owner or upn"));
         }
         if cells.iter().all(|cell| cell.is_empty()) {

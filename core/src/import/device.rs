@@ -7,7 +7,7 @@ use crate::token::init::{Init, OcraParams, SeedSource};
 
 /// Common strings that are shared instead of allocated for each row.
 const INTERNED: [&str; 9] =
-    ["hmac", "totp", "ocra2", "dpw", "yubikey", "sha1", "sha256", "sha512", super::DESCRIPTION];
+    ["hmac", "totp", "ocra2", "dpw", "yubikey", "sha1", "sha256", "sha512", super::DEFAULT_DESCRIPTION];
 
 /// A token as described in a file. An [`Init`] takes about 1.5 KB, which is too much for files with a million tokens.
 #[derive(Clone, Debug, Default)]
@@ -44,7 +44,7 @@ impl Device {
             token_type: intern(token_type),
             serial: serial.into(),
             seed: SecretText::from(seed),
-            description: Some(Cow::Borrowed(super::DESCRIPTION)),
+            description: Some(Cow::Borrowed(super::DEFAULT_DESCRIPTION)),
             ..Self::default()
         }
     }
@@ -96,7 +96,7 @@ mod tests {
 
     /// A million rows must fit in memory alongside the cluster's tokens.
     #[test]
-    fn a_row_is_small() {
+    fn row_size_stays_small() {
         assert!(size_of::<Row>() <= 256, "{}", size_of::<Row>());
     }
 }

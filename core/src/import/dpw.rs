@@ -1,7 +1,7 @@
 //! Daily password (DPW) token lists: a serial and a secret per line, separated by whitespace.
 
 use super::csv_reader::column_name;
-use super::normalize::is_rounded;
+use super::normalize::is_scientific_notation;
 use super::{Device, ImportError, ParsedTokens, Row, lines};
 
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
@@ -19,7 +19,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         match cells {
             Some((serial, _))
                 if matches!(column_name(serial).as_str(), "serial" | "serialnumber" | "seriennummer") => {}
-            Some((_, secret)) if is_rounded(secret) => {
+            Some((_, secret)) if is_scientific_notation(secret) => {
                 let problem = "a spreadsheet has rounded the secret as a number: format the column as text";
                 parsed.fail(ImportError::at(line_number, problem));
             }

@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn blocks_become_tokens() {
+    fn parses_one_token_per_block() {
         let text = "# ===== SafeWord Authenticator Records $Version: 100$ =====\n\
             dn: sccAuthenticatorId=F800574\n\
             objectclass: sccCustomAuthenticator\n\

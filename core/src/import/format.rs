@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slot_that_was_written_twice_holds_the_last_key() {
+    fn reprogrammed_yubikey_slot_keeps_the_last_key() {
         let line = |slot: &str, key: &str| format!("Yubico OTP,d,{slot},ecebeeejedecebeg,,{key},,,0\n");
         let [old, new, other] = ["11", "22", "33"].map(|byte| byte.repeat(16));
         let text = format!("LOGGING START\n{}{}{}", line("1", &old), line("2", &other), line("1", &new));
@@ -188,7 +188,7 @@ mod tests {
 
     /// Each key's public ID is the modhex encoding of `0138` followed by a number.
     #[test]
-    fn distinct_public_ids_are_distinct_keys() {
+    fn yubikeys_with_different_public_ids_are_all_kept() {
         let line = |public_id: &str, key: &str| format!("Yubico OTP,d,1,{public_id},,{key},,,0\n");
         let key = |byte: &str| byte.repeat(16);
         let text = [

@@ -8,10 +8,10 @@ use zeroize::Zeroizing;
 use super::csv_reader::{column_name, is_spreadsheet_error, without_apostrophe};
 use crate::secret::SecretText;
 
-pub(super) const SERIAL: [&str; 7] =
+pub(super) const SERIAL_HEADERS: [&str; 7] =
     ["serial", "serialnumber", "serialno", "serialnr", "tokenserial", "tokenserialnumber", "seriennummer"];
 
-pub(super) const OWNER: [&str; 12] = [
+pub(super) const OWNER_HEADERS: [&str; 12] = [
     "upn",
     "userprincipalname",
     "user",
@@ -26,7 +26,7 @@ pub(super) const OWNER: [&str; 12] = [
     "besitzer",
 ];
 
-pub(super) const PIN: [&str; 3] = ["pin", "otppin", "tokenpin"];
+pub(super) const PIN_HEADERS: [&str; 3] = ["pin", "otppin", "tokenpin"];
 
 /// Unpadded base32 that ignores trailing bits, because some vendors generate seeds as random characters.
 static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
@@ -49,7 +49,7 @@ pub(super) fn hash(name: &str) -> Option<&'static str> {
 /// Converts a grouped, `0x`-prefixed or base32 seed to plain hex. Other input is returned unchanged, and enrollment
 /// rejects it later. Fails if a spreadsheet has rounded the seed.
 pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
-    if is_rounded(text) {
+    if is_scientific_notation(text) {
         return Err("a spreadsheet has rounded the seed as a number: format the column as text");
     }
     let is_separator = |c: char| c.is_whitespace() || matches!(c, '-' | ':' | '\u{200b}');
@@ -68,14 +68,14 @@ pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static s
 }
 
 /// Returns true for a number in a spreadsheet's scientific notation, such as `3.13233E+39`.
-pub(crate) fn is_rounded(text: &str) -> bool {
+pub(crate) fn is_scientific_notation(text: &str) -> bool {
     let Some((number, exponent)) = text.trim().split_once(['E', 'e']) else { return false };
     number.split_once(['.', ',']).is_some_and(|(whole, part)| is_number(whole) && is_number(part))
         && exponent.strip_prefix('+').is_some_and(is_number)
 }
 
 /// Thousands separators. The period is excluded because `12.345.678` is a valid ID in some countries.
-const THOUSANDS: [char; 5] = [',', '\'', '\u{2019}', '\u{a0}', '\u{202f}'];
+const THOUSANDS_SEPARATORS: [char; 5] = [',', '\'', '\u{2019}', '\u{a0}', '\u{202f}'];
 
 /// Returns true for an integer with spreadsheet formatting, such as `1,001` or `1001.0`.
 pub(crate) fn is_formatted_number(text: &str) -> bool {
@@ -86,7 +86,7 @@ pub(crate) fn is_formatted_number(text: &str) -> bool {
             && groups.clone().count() > 0
             && groups.all(|group| group.len() == 3 && is_number(group))
     };
-    strip_zero_decimals(text) != text || THOUSANDS.into_iter().any(is_grouped)
+    strip_zero_decimals(text) != text || THOUSANDS_SEPARATORS.into_iter().any(is_grouped)
 }
 
 /// Strips the zero decimals that spreadsheets and scripts add, as in `6.0`.
@@ -103,7 +103,7 @@ fn is_number(text: &str) -> bool {
 
 /// Returns the PIN in a cell, or an error if a spreadsheet has mangled it.
 pub(super) fn pin(cell: &str) -> Result<&str, &'static str> {
-    if is_spreadsheet_error(cell) || is_rounded(cell) || is_formatted_number(cell) {
+    if is_spreadsheet_error(cell) || is_scientific_notation(cell) || is_formatted_number(cell) {
         return Err("a spreadsheet has changed the PIN: format the column as text");
     }
     Ok(without_apostrophe(cell))

@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 
 use super::csv_reader::{self, column_name, without_apostrophe};
-use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_by_length, normalize};
+use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_for_seed_length, normalize};
 use crate::record::TokenType;
 
 #[derive(Clone, Copy)]
@@ -65,7 +65,7 @@ impl Columns {
             "secretkeybase32",
             "schlüssel",
         ])?;
-        let serial = find(&normalize::SERIAL)?;
+        let serial = find(&normalize::SERIAL_HEADERS)?;
         // Microsoft's format always uses base32 keys.
         let upn = find(&["upn", "userprincipalname"]);
         let mut columns = Self {
@@ -85,8 +85,8 @@ impl Columns {
             step: find(&["timestep", "timeinterval", "interval", "period", "step", "timeintervalseconds"]),
             hash: find(&["hash", "hashlib", "hashfunction", "hashalgorithm", "algorithm"]),
             counter: find(&["counter", "count", "movingfactor", "eventcounter"]),
-            owner: find(&normalize::OWNER),
-            pin: find(&normalize::PIN),
+            owner: find(&normalize::OWNER_HEADERS),
+            pin: find(&normalize::PIN_HEADERS),
             has_header: true,
             is_base32: upn.is_some() || names.get(key).is_some_and(|name| name.contains("base32")),
             is_entra: upn.is_some(),
@@ -180,7 +180,7 @@ fn parse_token<'c>(
 ) -> Result<Row, ImportError> {
     let key = cell(Some(columns.key));
     let serial = without_apostrophe(cell(Some(columns.serial)));
-    if normalize::is_rounded(serial) {
+    if normalize::is_scientific_notation(serial) {
         return Err(ImportError::at(
             line_number,
             "a spreadsheet has rounded the serial number: format the column as text",
@@ -217,7 +217,7 @@ fn parse_token<'c>(
     let hash = if hash_name.is_empty() && columns.is_entra {
         "sha1"
     } else if hash_name.is_empty() {
-        hash_by_length(token.seed.expose().len())
+        hash_for_seed_length(token.seed.expose().len())
     } else {
         let unknown = || ImportError::at(line_number, ImportProblem::UnknownHash);
         // Non-OATH tokens do not use a hash.

@@ -110,7 +110,7 @@ impl SmsText {
 }
 
 /// The subject to use if neither a policy nor the provider sets one.
-const SUBJECT: &str = "Your OTP";
+const DEFAULT_SUBJECT: &str = "Your OTP";
 
 /// An e-mail template defined by policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -143,7 +143,7 @@ impl MailText {
                 self.attributes.get(attribute).map(String::as_str)
             }
         };
-        let subject = self.subject.as_deref().or(provider_subject).unwrap_or(SUBJECT);
+        let subject = self.subject.as_deref().or(provider_subject).unwrap_or(DEFAULT_SUBJECT);
         // Line breaks would allow header injection.
         let subject = fill(subject, value_of).replace(['\r', '\n'], " ");
         let body = self.body.as_deref().unwrap_or(OTP);
@@ -186,7 +186,7 @@ impl MailText {
         template: &str,
         headers: &Headers<'_>,
     ) -> RenderedMail {
-        let subject = headers.subject.unwrap_or(SUBJECT);
+        let subject = headers.subject.unwrap_or(DEFAULT_SUBJECT);
         let values = |name: &str| match name {
             "<otp>" | "${otp}" => Some(placeholders.otp.expose()),
             "<serial>" | "${serial}" => Some(placeholders.serial),
@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn placeholders_are_replaced_once_and_unknown_ones_stay() {
+    fn expansion_is_single_pass_and_keeps_unknown_placeholders() {
         let value_of = |name: &str| match name {
             "<a>" => Some("<b>${c}"),
             "<b>" => Some("no"),
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn subjects_have_one_line() {
+    fn line_breaks_in_subjects_are_replaced() {
         let mut text = MailText { subject: Some("${surname}".into()), ..MailText::default() };
         text.attributes.insert("surname".to_owned(), "X\r\nBcc: all@example.org".to_owned());
         let otp = SecretText::from("1");

@@ -50,7 +50,7 @@ impl ActionMap {
     }
 
     /// Parses an action field that may repeat keys, as in scope `reporting`. The first value wins.
-    pub fn parse_repeating(text: &str) -> Result<Self, ActionParseError> {
+    pub fn parse_allowing_duplicates(text: &str) -> Result<Self, ActionParseError> {
         let mut items = Self::default();
         for (key, written) in parse_items(text)? {
             items.0.entry(key).or_insert(written);

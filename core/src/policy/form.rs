@@ -61,12 +61,12 @@ pub fn to_action_string(
     }
     let texts = actions.iter().map(|entry| match previous_items.iter().find(|(known, _)| known == entry) {
         Some((_, text)) => Ok((*text).to_owned()),
-        None => item(scope, entry),
+        None => format_item(scope, entry),
     });
     Ok(texts.collect::<Result<Vec<_>, _>>()?.join(", "))
 }
 
-fn item(scope: Option<Scope>, Entry { key, value }: &Entry) -> Result<String, UnquotableValue> {
+fn format_item(scope: Option<Scope>, Entry { key, value }: &Entry) -> Result<String, UnquotableValue> {
     match (kind(scope, key), value.as_str()) {
         (ValueType::Bool, ON) => return Ok(key.clone()),
         (ValueType::Bool, OFF) => return Ok(format!("{key}={OFF}")),
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_form_shows_values_by_their_type() {
+    fn form_values_are_formatted_by_action_type() {
         let column = "autosms, passthru=no, !trigger_sms, otppin=password, smstext='a, b', nosuch, other=5";
         let expected = [
             entry("autosms", "true"),

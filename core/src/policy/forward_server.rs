@@ -76,10 +76,10 @@ pub enum Server {
 /// Parses the server list, skipping URLs with an unsupported scheme or no host.
 #[must_use]
 pub fn servers(value: &str) -> Vec<Server> {
-    value.split_whitespace().filter_map(server).collect()
+    value.split_whitespace().filter_map(parse_server).collect()
 }
 
-fn server(url: &str) -> Option<Server> {
+fn parse_server(url: &str) -> Option<Server> {
     let (base, query) = url.split_once('?').unwrap_or((url, ""));
     let (scheme, rest) = base.split_once("://")?;
     let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_replaced_and_nothing_else() {
+    fn sealing_changes_only_the_secrets() {
         for (action, expected) in [
             (
                 "forward_server=radius://127.0.0.1:1812/?secret=geheim1",

@@ -96,7 +96,7 @@ pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
         if text.is_empty() || text.starts_with(['#', ';']) {
             continue;
         }
-        if let Some(name) = section(text) {
+        if let Some(name) = parse_section_header(text) {
             let name = name.trim().to_owned();
             if sections.iter().any(|(earlier, _)| *earlier == name) {
                 return Err(ImportError::Duplicate { line: reader.line, name });
@@ -127,7 +127,7 @@ pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
     sections.into_iter().map(|(name, keys)| record(&name, &keys).map(|record| (name, record))).collect()
 }
 
-fn section(text: &str) -> Option<&str> {
+fn parse_section_header(text: &str) -> Option<&str> {
     let (name, rest) = text.strip_prefix('[')?.split_once(']')?;
     let rest = rest.trim();
     (rest.is_empty() || rest.starts_with('#')).then_some(name)
@@ -349,7 +349,7 @@ scope = authentication
     }
 
     #[test]
-    fn encodings_and_line_ends_do_not_matter() {
+    fn accepts_different_encodings_and_line_endings() {
         let plain = "[a]\naction = smstext=grüße\nscope = authentication\nrealm = \"r1, r2\"\nactive = no\n";
         let expected = import(plain).unwrap();
         let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {

@@ -102,7 +102,7 @@ impl Policy {
         let fields = PolicyFields::from_record(&record);
         let scope = Scope::find(&fields.scope);
         let items = match scope {
-            Some(Scope::Reporting) => ActionMap::parse_repeating(&fields.action),
+            Some(Scope::Reporting) => ActionMap::parse_allowing_duplicates(&fields.action),
             _ => ActionMap::parse(&fields.action),
         };
         let mut policy = Self {

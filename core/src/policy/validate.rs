@@ -77,7 +77,7 @@ pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(),
 /// Checks one action, as [`check_actions`] does.
 pub fn check_action(scope: Scope, key: &str, raw: &RawValue, strict: bool) -> Result<(), InvalidAction> {
     let Some(definition) = catalogue::find(scope, key) else {
-        if strict && !is_known_without_definition(scope, key) {
+        if strict && !is_accepted_unlisted_action(scope, key) {
             return Err(InvalidAction::Unknown { scope, action: key.into() });
         }
         return Ok(());
@@ -108,7 +108,7 @@ fn is_misspelled_scope(scope: &str, items: &ActionMap) -> bool {
     scope == "getToken" && items.iter().all(|(key, _)| key == "*")
 }
 
-fn is_known_without_definition(scope: Scope, key: &str) -> bool {
+fn is_accepted_unlisted_action(scope: Scope, key: &str) -> bool {
     (key == "*" && scope.allows_wildcard_action()) || (scope == Scope::Admin && key == admin::INIT_ETNG)
 }
 

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn members_of_indexes_are_in_order() {
+    fn index_entry_encoding_preserves_order() {
         let mut indexes =
             vec![IndexKey::Configuration, IndexKey::Admins, IndexKey::Outbox, IndexKey::ApiKeys];
         indexes.extend(TokenType::ALL.iter().copied().map(IndexKey::TokensOfType));

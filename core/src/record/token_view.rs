@@ -243,12 +243,12 @@ enum InfoLayout<'a> {
 }
 
 fn end_of_validity<'de: 'a, 'a, D: Deserializer<'de>>(from: D) -> Result<Option<RawStr<'a>>, D::Error> {
-    from.deserialize_map(EndVisitor)
+    from.deserialize_map(ValidityEndVisitor)
 }
 
-struct EndVisitor;
+struct ValidityEndVisitor;
 
-impl<'de> Visitor<'de> for EndVisitor {
+impl<'de> Visitor<'de> for ValidityEndVisitor {
     type Value = Option<RawStr<'de>>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -56,7 +56,7 @@ impl TokenRules for Motp {
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let now = attempt.now.seconds() / SLOT_SECONDS;
         let window = u64::from(attempt.token.count_window).saturating_mul(2);
-        let slot = find(attempt, now, window)?;
+        let slot = find_time_slot(attempt, now, window)?;
         Ok(
             match slot.filter(|slot| *slot > attempt.usage.next_counter).and_then(|slot| slot.checked_sub(1))
             {
@@ -67,7 +67,7 @@ impl TokenRules for Motp {
     }
 
     fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
-        Ok(find(attempt, attempt.usage.next_counter, 0)?.is_some())
+        Ok(find_time_slot(attempt, attempt.usage.next_counter, 0)?.is_some())
     }
 
     fn invalidate_after_restore(
@@ -100,7 +100,7 @@ impl TokenRules for Motp {
 }
 
 /// Returns the time slot of the OTP, if it is at most `window` slots away from `middle`.
-fn find(attempt: &Attempt<'_>, middle: u64, window: u64) -> Result<Option<u64>, TokenError> {
+fn find_time_slot(attempt: &Attempt<'_>, middle: u64, window: u64) -> Result<Option<u64>, TokenError> {
     let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
     let pin = device_pin(attempt.keyring, attempt.serial, attempt.token)?;
     let device = Device::new(&seed, &pin, attempt.token.digits)?;

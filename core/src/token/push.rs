@@ -181,7 +181,7 @@ impl TokenRules for Push {
         let Ok(response) = serde_json::from_str::<PushResponse>(attempt.otp) else { return refused };
         let is_signed = match &stored.question {
             Some(question) => privacyidea::has_signed(attempt, question, &response),
-            None => linotp::has_signed(attempt.token, &stored, &response),
+            None => linotp::has_valid_signature(attempt.token, &stored, &response),
         };
         let is_wrong_button =
             stored.question.as_ref().is_some_and(|question| question.right != response.answer);

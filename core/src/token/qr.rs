@@ -124,7 +124,7 @@ impl TokenRules for Qr {
     }
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
-        let (token_id, public_key) = phone_of(trigger.token)?;
+        let (token_id, public_key) = phone_id_and_key(trigger.token)?;
         let callback =
             Callback::from_policies(cx, trigger.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
@@ -205,7 +205,7 @@ fn fingerprint(keyring: &Keyring, answer: &str) -> Result<String, SealError> {
 }
 
 /// Returns the token's ID on the phone and the phone's public key.
-fn phone_of(token: &TokenV1) -> Result<(u32, [u8; 32]), TokenError> {
+fn phone_id_and_key(token: &TokenV1) -> Result<(u32, [u8; 32]), TokenError> {
     let missing = TokenError::Unusable("the token is not paired with a phone");
     let number = token_info::integer(&token.info, TOKEN_ID)?.and_then(|number| u32::try_from(number).ok());
     let key = token_info::text(&token.info, PUBLIC_KEY).and_then(|text| BASE64.decode(text.as_bytes()).ok());

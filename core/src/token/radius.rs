@@ -2,7 +2,7 @@
 
 use data_encoding::HEXLOWER;
 
-use super::remote::{Upstream, answered_transaction, set};
+use super::remote::{Upstream, remote_transaction_id, set};
 use super::{Attempt, TokenDraft, TokenError, seed_text};
 use crate::context::Context;
 use crate::decision::Refusal;
@@ -57,7 +57,7 @@ impl Upstream for Radius {
         let login = ForwardedLogin {
             user: user.to_owned(),
             pass: SecretText::from(attempt.otp),
-            transaction: answered_transaction(attempt),
+            transaction: remote_transaction_id(attempt),
             parameters: Vec::new(),
         };
         let signs = attempt.settings.requires_message_authenticator();

@@ -158,7 +158,7 @@ impl Upstream for Remote {
     fn build_query(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenError> {
         let info = &attempt.token.info;
         let text = |key| token_info::text(info, key);
-        let server = server_of(attempt.keyring, attempt.serial, attempt.token)?
+        let server = decrypted_server_urls(attempt.keyring, attempt.serial, attempt.token)?
             .ok_or(TokenError::Unusable("remote.server is missing"))?;
         let mut parameters: Vec<(String, String)> = Vec::new();
         let mut add = |name: &str, value: Option<&str>| {
@@ -181,7 +181,7 @@ impl Upstream for Remote {
             }
             (None, None, None) => return Err(TokenError::Unusable("the token has no remote user or serial")),
         };
-        let transaction = answered_transaction(attempt);
+        let transaction = remote_transaction_id(attempt);
         add("state", transaction.as_deref());
         if !checks_pin {
             // Only the remote server knows where the PIN ends and the OTP begins.
@@ -204,7 +204,11 @@ fn is_sealed(urls: &str) -> bool {
 }
 
 /// Returns the server URLs, including their decrypted passwords.
-fn server_of(keyring: &Keyring, serial: &Serial, token: &TokenV1) -> Result<Option<SecretText>, TokenError> {
+fn decrypted_server_urls(
+    keyring: &Keyring,
+    serial: &Serial,
+    token: &TokenV1,
+) -> Result<Option<SecretText>, TokenError> {
     let Some(masked) = token_info::text(&token.info, SERVER) else { return Ok(None) };
     if !is_sealed(masked) {
         return Ok(Some(SecretText::from(masked)));
@@ -254,7 +258,7 @@ pub(crate) fn autoassignment_query(
     login: &str,
     submitted: &SecretText,
 ) -> Option<Question> {
-    let server = server_of(keyring, serial, token).ok()??;
+    let server = decrypted_server_urls(keyring, serial, token).ok()??;
     let path = token_info::text(&token.info, PATH).unwrap_or("/validate/check");
     let servers = endpoints(server.expose(), path, settings);
     let realm = token_info::text(&token.info, REALM).map(|realm| ("realm".to_owned(), realm.to_owned()));
@@ -340,7 +344,7 @@ fn relay_challenge(attempt: &Attempt<'_>, transaction: &str, message: &str) -> V
 }
 
 /// Returns the remote transaction ID, if the remote server issued the challenge.
-pub(super) fn answered_transaction(attempt: &Attempt<'_>) -> Option<String> {
+pub(super) fn remote_transaction_id(attempt: &Attempt<'_>) -> Option<String> {
     let data: Value = serde_json::from_str(attempt.challenge?.data).ok()?;
     data.pointer("/remote_reply/transactionid").and_then(Value::as_str).map(str::to_owned)
 }

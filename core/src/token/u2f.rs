@@ -4,7 +4,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::fido2::credential::{LAST_AT, format_timestamp};
+use super::fido2::credential::{LAST_AUTH_AT, format_timestamp};
 use super::fido2::{Assertion, domain_of, split_before_json};
 use super::{
     AnsweredChallenge, Attempt, InfoUpdate, LoginModes, NewChallenge, Profile, Proof, ResponseMode,
@@ -316,7 +316,7 @@ fn check_counter(
 ) -> Verification {
     let has_wrapped = known >= u64::from(u32::MAX) + 1 - WRAP_MARGIN && u64::from(counter) <= WRAP_MARGIN;
     if u64::from(counter) <= known && !has_wrapped {
-        let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
+        let last = token_info::text(&attempt.usage.info, LAST_AUTH_AT).unwrap_or_default();
         let was_cloned = *format_timestamp(answered.issued_at) > *last;
         let consequence = if was_cloned { ": the key was cloned, so the token is disabled" } else { "" };
         let reason = format!("the key's counter went from {known} to {counter}{consequence}");
@@ -324,7 +324,7 @@ fn check_counter(
     }
     let updates = vec![
         InfoUpdate { key: COUNTER, value: InfoValue::Integer(counter.into()) },
-        InfoUpdate { key: LAST_AT, value: InfoValue::Text(format_timestamp(attempt.now).into()) },
+        InfoUpdate { key: LAST_AUTH_AT, value: InfoValue::Text(format_timestamp(attempt.now).into()) },
     ];
     Verification::Accepted(Proof { info_updates: updates, ..Proof::at(counter.into()) })
 }

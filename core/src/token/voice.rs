@@ -10,7 +10,7 @@ use super::{
     TokenError, TokenRules, Verification,
 };
 use crate::context::Context;
-use crate::decide::messages::compose::call_text;
+use crate::decide::messages::compose::voice_call_text;
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
 use crate::message::template::MessageBody;
@@ -72,7 +72,7 @@ impl TokenRules for Voice {
         let otp = SecretText::from(hotp.code(counter).as_str());
         let outgoing = OtpMessage { channel: Channel::Voice, trigger, otp, address_key: PHONE };
         send(cx, outgoing, DeliveryMode::BeforeReply, |cx, recipient| {
-            call_text(cx, recipient).map(MessageBody::Call)
+            voice_call_text(cx, recipient).map(MessageBody::Call)
         })?;
         let data = serde_json::json!({ COUNTER: counter.to_string() }).to_string();
         Ok(sent_challenge(trigger, self.profile().prompt.to_owned(), data))

@@ -110,11 +110,11 @@ fn urls(settings: &Settings) -> Result<Vec<String>, TokenError> {
 fn secret(attempt: &Attempt<'_>) -> Result<Option<SecretText>, TokenError> {
     let Some(text) = attempt.settings.decrypted("yubico.secret", attempt.keyring)? else { return Ok(None) };
     let text = SecretText::from(text.expose().trim());
-    key_of(&text).ok_or(TokenError::Unusable("yubico.secret is not base64"))?;
+    decode_api_key(&text).ok_or(TokenError::Unusable("yubico.secret is not base64"))?;
     Ok((!text.expose().is_empty()).then_some(text))
 }
 
-fn key_of(secret: &SecretText) -> Option<Zeroizing<Vec<u8>>> {
+fn decode_api_key(secret: &SecretText) -> Option<Zeroizing<Vec<u8>>> {
     BASE64.decode(secret.expose().as_bytes()).map(Zeroizing::new).ok()
 }
 
@@ -125,7 +125,7 @@ fn key_of(secret: &SecretText) -> Option<Zeroizing<Vec<u8>>> {
 /// nonce for `BAD_OTP`, and old versions omit them for every status except `OK`.
 #[must_use]
 pub fn verdict(body: &str, otp: &str, nonce: &str, secret: &SecretText) -> Option<bool> {
-    let key = key_of(secret).filter(|key| !key.is_empty())?;
+    let key = decode_api_key(secret).filter(|key| !key.is_empty())?;
     let mut lines: Vec<&str> = body.lines().map(str::trim).filter(|line| line.contains('=')).collect();
     let value = |name: &str| {
         let pair = lines.iter().find_map(|line| line.split_once('=').filter(|(key, _)| *key == name));

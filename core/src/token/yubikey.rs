@@ -29,7 +29,7 @@ const KEY_BYTES: usize = 16;
 /// The OTP length if the public ID is unknown. Assumes the usual 16-character ID.
 const CHARS_DEFAULT: u32 = 48;
 /// The OTP length of a key without a public identity.
-const BARE_CHARS: u32 = 32;
+const CHARS_WITHOUT_PUBLIC_ID: u32 = 32;
 /// The longest public identity: 16 bytes.
 const PUBLIC_ID_MAX: usize = 32;
 
@@ -146,7 +146,7 @@ fn known_private_id<'a>(attempt: &Attempt<'a>) -> Option<&'a str> {
 /// Returns the OTP length. An empty `public_id` means that the key is known to send no prefix.
 fn otp_length(requested: Option<u32>, public_id: Option<&str>) -> Result<u32, Refusal> {
     let Some(id) = public_id.filter(|id| !id.is_empty()) else {
-        let default = if public_id.is_some() { BARE_CHARS } else { CHARS_DEFAULT };
+        let default = if public_id.is_some() { CHARS_WITHOUT_PUBLIC_ID } else { CHARS_DEFAULT };
         return match requested.unwrap_or(default) {
             chars @ 32..=64 => Ok(chars),
             chars => Err(Refusal::invalid("otplen", format!("{chars} is not between 32 and 64"))),

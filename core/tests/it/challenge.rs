@@ -178,7 +178,7 @@ fn unrelated_transaction_id_is_ignored() {
 
 /// Only a full-length id identifies a single challenge. Any other is treated as a root.
 #[test]
-fn shortened_ids_find_nothing() {
+fn truncated_transaction_ids_do_not_match() {
     let mut state = state(false);
     let transaction = single_id(trigger(&mut state));
     for other in [&transaction[..16], &format!("{transaction}.01"), "*", ""] {

@@ -72,7 +72,7 @@ fn file_fragment() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn no_file_makes_an_importer_panic(pieces in proptest::collection::vec(file_fragment(), 0..60)) {
+    fn importers_never_panic(pieces in proptest::collection::vec(file_fragment(), 0..60)) {
         read_all(&pieces.concat());
     }
 }

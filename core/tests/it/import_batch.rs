@@ -308,7 +308,7 @@ fn nonstandard_otp_lengths_can_be_imported() {
 }
 
 #[test]
-fn the_realm_has_to_exist() {
+fn import_into_unknown_realm_is_rejected() {
     let mut state = TestState::with_users();
     let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\n"));
     let request = ImportBatch { realm: Some(RealmName::from("nowhere")), ..batch(&rows) };

@@ -56,7 +56,7 @@ fn token_row(state: &mut TestState, serial: &str) -> TokenRow {
 }
 
 /// Returns the remaining lock time in seconds as listed, or `None` if the token is unlocked or locked until reset.
-fn locked_for(state: &mut TestState, serial: &str) -> Option<u64> {
+fn remaining_lock_seconds(state: &mut TestState, serial: &str) -> Option<u64> {
     let now = state.now;
     token_row(state, serial).locked_until.map(|UnixMillis(end)| (end - now.0) / 1000)
 }
@@ -81,15 +81,15 @@ fn lock_duration_doubles_up_to_a_day() {
     let mut state = state();
     guess(&mut state, 10);
     for minutes in [15, 30, 60, 120, 240, 480, 960, 1440, 1440, 1440] {
-        assert_eq!(locked_for(&mut state, "A"), Some(minutes * MINUTE));
+        assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(minutes * MINUTE));
         wait(&mut state, minutes * MINUTE);
-        assert_eq!(locked_for(&mut state, "A"), None);
+        assert_eq!(remaining_lock_seconds(&mut state, "A"), None);
         guess(&mut state, TRIES_AFTER_LOCK);
     }
     wait(&mut state, DAY);
     expect(&mut state, "alice", &valid_pass(3), true, ALICE);
     guess(&mut state, 10);
-    assert_eq!(locked_for(&mut state, "A"), Some(15 * MINUTE), "the success reset the backoff");
+    assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(15 * MINUTE), "the success reset the backoff");
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn a_guess_during_the_lock_does_not_lengthen_it() {
         wait(&mut state, MINUTE);
         expect(&mut state, "alice", "pin000000", false, LOCKED);
     }
-    assert_eq!(locked_for(&mut state, "A"), Some(MINUTE));
+    assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(MINUTE));
     wait(&mut state, MINUTE);
     expect(&mut state, "alice", &valid_pass(0), true, ALICE);
 }
@@ -127,7 +127,7 @@ fn permanent_lock_gets_an_expiry_at_the_next_login() {
     state.set("DefaultLockEnds", "15m");
     wait(&mut state, DAY);
     expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
-    assert_eq!(locked_for(&mut state, "A"), Some(15 * MINUTE));
+    assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(15 * MINUTE));
     wait(&mut state, 15 * MINUTE);
     expect(&mut state, "alice", &valid_pass(0), true, ALICE);
 }
@@ -149,7 +149,7 @@ fn lock_duration_is_set_per_realm_and_user() {
         state.set("DefaultLockEnds", "5m");
         policy(&mut state, "p", action, user, realm);
         guess(&mut state, 10);
-        assert_eq!(locked_for(&mut state, "A"), expected, "{action} for {user} in {realm}");
+        assert_eq!(remaining_lock_seconds(&mut state, "A"), expected, "{action} for {user} in {realm}");
     }
 }
 
@@ -160,7 +160,7 @@ fn first_lock_may_exceed_the_cap() {
     state.set("DefaultLockEnds", "2d");
     guess(&mut state, 10);
     for _ in 0..3 {
-        assert!(locked_for(&mut state, "A") == Some(2 * DAY) && 2 * DAY > LOCK_SECONDS_MAX);
+        assert!(remaining_lock_seconds(&mut state, "A") == Some(2 * DAY) && 2 * DAY > LOCK_SECONDS_MAX);
         wait(&mut state, 2 * DAY);
         guess(&mut state, TRIES_AFTER_LOCK);
     }
@@ -178,7 +178,10 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
             assert_eq!(check_serial(&mut state, serial, "pin000000"), Ok(false));
         }
     }
-    assert_eq!((locked_for(&mut state, "A"), locked_for(&mut state, "N")), (Some(HOUR), Some(2 * HOUR)));
+    assert_eq!(
+        (remaining_lock_seconds(&mut state, "A"), remaining_lock_seconds(&mut state, "N")),
+        (Some(HOUR), Some(2 * HOUR))
+    );
     // While the resolver is down, the owner's policy is unknown and might require a permanent lock.
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
     state.unavailable.insert(TestState::spec("staff"));
@@ -188,7 +191,7 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
     assert_eq!((state.usage("A").fail_count, state.usage("A").info.len()), (10, 0));
     state.unavailable.clear();
     assert_eq!(check_serial(&mut state, "A", "pin000000"), Ok(false));
-    assert_eq!(locked_for(&mut state, "A"), Some(HOUR), "the next attempt repeats the lookup");
+    assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(HOUR), "the next attempt repeats the lookup");
 }
 
 /// An invalid policy must not abort the request that locks the token, or the tenth guess could be repeated forever.
@@ -205,10 +208,10 @@ fn invalid_policy_does_not_allow_unlimited_guesses() {
 fn reset_and_new_seed_clear_the_backoff() {
     let again = |state: &mut TestState| {
         guess(state, 10);
-        assert_eq!(locked_for(state, "A"), Some(15 * MINUTE));
+        assert_eq!(remaining_lock_seconds(state, "A"), Some(15 * MINUTE));
         wait(state, 15 * MINUTE);
         guess(state, TRIES_AFTER_LOCK);
-        assert_eq!(locked_for(state, "A"), Some(30 * MINUTE));
+        assert_eq!(remaining_lock_seconds(state, "A"), Some(30 * MINUTE));
     };
     let mut state = state();
     again(&mut state);
@@ -219,7 +222,7 @@ fn reset_and_new_seed_clear_the_backoff() {
 }
 
 #[test]
-fn token_list_shows_the_lock_but_hides_its_state() {
+fn token_list_shows_the_lock_but_hides_internal_fields() {
     let mut state = state();
     guess(&mut state, 10);
     let row = token_row(&mut state, "A");
@@ -243,7 +246,7 @@ fn token_list_shows_the_lock_but_hides_its_state() {
 }
 
 #[test]
-fn changing_the_failure_limit_unlocks_and_locks() {
+fn changing_the_failure_limit_updates_the_lock() {
     let set = |state: &mut TestState, limit: u32| {
         let changes = vec![TokenProperty::MaxFailCount(limit)];
         state.run(&SetProperties { selection: Selection::serial("A"), changes }).unwrap();
@@ -253,7 +256,7 @@ fn changing_the_failure_limit_unlocks_and_locks() {
     set(&mut state, 12);
     guess(&mut state, 2);
     assert_eq!(
-        locked_for(&mut state, "A"),
+        remaining_lock_seconds(&mut state, "A"),
         Some(30 * MINUTE),
         "expected a new lock, not the remainder of the first"
     );
@@ -280,21 +283,24 @@ fn older_node_keeps_the_lock_and_grants_no_extra_attempts() {
     state.change_usage("A", |usage| usage.fail_count += 1);
     assert_eq!((state.usage("A").fail_count, token_row(&mut state, "A").locked_until), (10, None));
     expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
-    assert_eq!(locked_for(&mut state, "A"), Some(30 * MINUTE));
+    assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(30 * MINUTE));
 }
 
 /// A forward token's target follows its own owner's policy, no matter who caused the failures.
 #[test]
-fn the_target_of_a_forward_token_is_locked_by_its_owners_rule() {
+fn forward_target_uses_its_owners_lockout_policy() {
     let mut state = with_token(&init("B", SEED, "bob-pin", "bob"));
     enroll(&mut state, &Init { forward_serial: some("B"), ..seedless("forward", "A", "pin", "alice") });
     policy(&mut state, "a", "lock_ends=1h", "alice", "corp");
     policy(&mut state, "b", "lock_ends=2h", "bob", "corp");
     guess(&mut state, 10);
-    assert_eq!((locked_for(&mut state, "A"), locked_for(&mut state, "B")), (Some(HOUR), Some(2 * HOUR)));
+    assert_eq!(
+        (remaining_lock_seconds(&mut state, "A"), remaining_lock_seconds(&mut state, "B")),
+        (Some(HOUR), Some(2 * HOUR))
+    );
     wait(&mut state, HOUR);
     expect(&mut state, "alice", &valid_pass(0), true, ALICE);
-    assert_eq!(locked_for(&mut state, "B"), None, "a success clears the target's failures");
+    assert_eq!(remaining_lock_seconds(&mut state, "B"), None, "a success clears the target's failures");
     assert!(check(&mut state, "bob", &format!("bob-pin{}", OTPS[1])));
 }
 
@@ -362,12 +368,12 @@ proptest! {
 
 /// The worst case described in docs/tokens.md: one guess every minute for a year.
 #[test]
-fn an_attacker_has_28_guesses_on_the_first_day_and_three_a_day_later() {
+fn attacker_gets_28_guesses_on_day_one_then_three_per_day() {
     let mut state = state();
     let begin = state.now.seconds();
     let mut days = vec![0; 365];
     while state.now.seconds() < begin + 365 * DAY {
-        if let Some(seconds) = locked_for(&mut state, "A") {
+        if let Some(seconds) = remaining_lock_seconds(&mut state, "A") {
             wait(&mut state, seconds);
             continue;
         }

@@ -50,7 +50,7 @@ fn search_finds_the_token_without_consuming_the_otp() {
 }
 
 #[test]
-fn filters_narrow_the_search_and_two_hits_are_refused() {
+fn filters_narrow_the_search_and_ambiguous_matches_fail() {
     let mut state = TestState::with_users();
     state.run(&init("hmac", "H1", RFC_SEED, "alice")).unwrap();
     state.run(&init("hmac", "H2", RFC_SEED, "")).unwrap();

@@ -42,7 +42,7 @@ fn audit_row_names_the_token() {
 }
 
 #[test]
-fn other_pairs_are_refused() {
+fn invalid_otp_pairs_are_rejected() {
     for (first, second) in [
         ("204809", "719818"),
         ("719818", "957690"),

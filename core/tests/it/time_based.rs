@@ -90,7 +90,7 @@ fn next_time_step_needs_the_next_otp() {
 }
 
 #[test]
-fn window_follows_the_shift() {
+fn window_accounts_for_clock_drift() {
     let mut state = state();
     expect(&mut state, 9, true);
     expect(&mut state, 20, false);

@@ -227,7 +227,7 @@ fn long_lists_are_truncated_in_the_audit_row() {
 }
 
 #[test]
-fn locked_token_refuses_and_keeps_counting() {
+fn locked_token_rejects_logins_and_still_counts_failures() {
     let mut state = alice_with_token();
     for _ in 0..10 {
         expect(&mut state, "alice", "pin000000", false, "wrong otp value");
@@ -397,7 +397,7 @@ fn serial_alone_is_checked_without_user() {
 }
 
 #[test]
-fn serial_may_be_found_by_its_owner() {
+fn serial_can_be_looked_up_from_the_user() {
     let mut state = alice_with_token();
     let by_user = |user: &str, submitted: &str| CheckSerial(check_request(user, submitted));
     assert!(state.run(&by_user("alice", "pin870581")).unwrap().accepted);
@@ -432,7 +432,7 @@ fn check_by_serial_needs_a_password() {
 
 /// One request must not be tried against tokens of different owners.
 #[test]
-fn wildcard_works_within_one_owner() {
+fn serial_wildcard_may_only_match_one_owners_tokens() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("A2", RFC_SEED, "pin", "alice"));
     assert_eq!(check_serial(&mut state, "A*", "pin755224"), Ok(true));

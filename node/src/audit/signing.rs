@@ -20,7 +20,7 @@ use crate::node::Node;
 use crate::run::RunError;
 
 /// How often the leader checks for unsigned rows.
-const INTERVAL: Duration = Duration::from_secs(1);
+const HEAD_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum time that new rows stay unsigned.
 const SEAL_AFTER: Duration = Duration::from_secs(60);
 /// The leader signs after this many new rows, because verifying a row means scanning forward to the next signature.
@@ -105,7 +105,7 @@ impl Node {
 pub(crate) async fn sign_periodically(node: Node) {
     let (mut signed, mut at) = (0, Instant::now());
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(HEAD_CHECK_INTERVAL).await;
         let head = node.store().view().history().number;
         if !node.is_leader() {
             (signed, at) = (head, Instant::now());

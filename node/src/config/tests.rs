@@ -38,7 +38,7 @@ fn full_example() -> String {
 }
 
 #[test]
-fn defaults_complete_a_minimal_file() {
+fn minimal_config_uses_defaults() {
     let config = parse(MINIMAL, &[]).unwrap();
     assert_eq!(config.node.data_dir, Path::new("/etc/tessera/data"));
     assert_eq!(config.cluster.tls.ca, Path::new("/etc/tessera/ca.pem"));
@@ -280,7 +280,7 @@ fn rejects_unroutable_advertise_address() {
 }
 
 #[test]
-fn the_example_documents_every_key_and_no_other() {
+fn example_config_documents_exactly_the_supported_keys() {
     let text = full_example();
     let mut reader = Reader::new(&text, Path::new("/etc/tessera"));
     assert_eq!(reader.problems, []);

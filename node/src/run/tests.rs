@@ -245,9 +245,9 @@ async fn commit_gets_request_timeout_plus_grace() {
 }
 
 /// A listing that takes the given time to compute.
-struct Search(Duration);
+struct SlowListing(Duration);
 
-impl Request for Search {
+impl Request for SlowListing {
     type Reply = ();
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -262,7 +262,7 @@ impl Request for Search {
 async fn list_computation_does_not_count_towards_deadline() {
     let mut runner = runner(MockStore::new([]));
     runner.request_timeout = Duration::from_millis(30);
-    let (search, started) = (Search(COMMIT_GRACE * 2), Instant::now());
+    let (search, started) = (SlowListing(COMMIT_GRACE * 2), Instant::now());
     let result = runner.run(&search, Caller::default()).await;
     assert!(matches!(result, Err(RunError::OutcomeUnknown)));
     assert!(started.elapsed() >= search.0 + runner.request_timeout + COMMIT_GRACE);

@@ -106,7 +106,7 @@ fn backup_secret(dir: &Path, backup: &GoldenBackup) -> BackupSecret {
 }
 
 /// Returns the configuration of a first node without a key file.
-fn without_key(dir: &Path) -> NodeConfig {
+fn config_without_key_file(dir: &Path) -> NodeConfig {
     let config = single(dir).unwrap();
     std::fs::remove_file(&config.cluster.key_file).unwrap();
     config
@@ -137,7 +137,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
     let [key] = content.keys.as_slice() else { panic!("{:?}", content.keys) };
     assert_eq!((key.sealed, key.unreadable), (backup.secrets, 0));
 
-    let config = without_key(dir.path());
+    let config = config_without_key_file(dir.path());
     assert!(restore_golden(backup, &config, dir.path()).unwrap().wrote_key_file);
     let node = start_ready(config).await;
     assert!(!is_accepted(&node, backup.token, "1234755224").await, "a used OTP must stay invalid");
@@ -195,9 +195,9 @@ fn nothing_is_written_if_keys_do_not_match() {
 }
 
 #[test]
-fn the_old_cluster_id_and_a_used_directory_are_refused() {
+fn restore_rejects_old_cluster_id_and_existing_data_directory() {
     let dir = tempfile::tempdir().unwrap();
-    let mut config = without_key(dir.path());
+    let mut config = config_without_key_file(dir.path());
     config.cluster.id = "4c687883-7865-426f-827e-fdb6437b1555".to_owned();
     let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(error.to_string().contains("old nodes cannot connect"), "{error}");
@@ -214,7 +214,7 @@ fn the_old_cluster_id_and_a_used_directory_are_refused() {
 
 /// A browser download has the same format as a file created by the CLI.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_that_the_node_encrypts_is_complete() {
+async fn backup_encrypted_by_the_node_is_complete() {
     let dir = tempfile::tempdir().unwrap();
     let node = start_ready(single(dir.path()).unwrap()).await;
     let path = dir.path().join("downloaded.backup");

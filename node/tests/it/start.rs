@@ -10,26 +10,26 @@ use tessera_node::testing::{ADMIN, PASSWORD, configuration, single};
 use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};
 
 /// A generous timeout for all waits and requests, so that a broken test fails instead of hanging.
-pub(crate) const HANG_GUARD: Duration = Duration::from_secs(60);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts a node whose requests do not time out on a busy machine.
 pub(crate) async fn start(mut config: NodeConfig) -> Result<Node, StartError> {
-    config.cluster.commit_timeout = HANG_GUARD;
+    config.cluster.commit_timeout = TEST_TIMEOUT;
     Node::start(config).await
 }
 
-pub(crate) async fn ready(node: &Node) {
+pub(crate) async fn wait_until_ready(node: &Node) {
     let waiting = async {
         while node.readiness().is_err() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    tokio::time::timeout(HANG_GUARD, waiting).await.unwrap_or_else(|_| panic!("{:?}", node.readiness()));
+    tokio::time::timeout(TEST_TIMEOUT, waiting).await.unwrap_or_else(|_| panic!("{:?}", node.readiness()));
 }
 
 pub(crate) async fn start_ready(config: NodeConfig) -> Node {
     let node = start(config).await.unwrap();
-    ready(&node).await;
+    wait_until_ready(&node).await;
     node
 }
 
@@ -73,7 +73,7 @@ async fn node_with_wrong_keys_does_not_serve() {
         Err(error) => panic!("{error}"),
         // If the node must replay the log first, it starts, but stops once it applies the key check value.
         Ok(node) => {
-            let fatal = tokio::time::timeout(HANG_GUARD, node.failure()).await.unwrap();
+            let fatal = tokio::time::timeout(TEST_TIMEOUT, node.failure()).await.unwrap();
             assert_eq!(fatal, Fatal::WrongKeys);
             assert_eq!(node.readiness(), Err(NotReady::Failed(Fatal::WrongKeys)));
             node.shutdown().await;

@@ -13,7 +13,7 @@ use tessera_core::state::StateRead;
 use tessera_node::Node;
 use tessera_node::testing::{configuration, single};
 
-use crate::start::{HANG_GUARD, ready, start};
+use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
 
 /// Golden data directory and key of one node, written by version 0.1.0. The realms `office` (the default) and
 /// `branch` have the same users; each token is named after what was done with it:
@@ -73,13 +73,13 @@ async fn migrates_version_0_1_data_without_other_changes() {
     let node = start(configuration(dir.path()).unwrap()).await.unwrap();
     let before = tokens(&node);
     assert!(urls(&node).iter().all(|url| url.contains(URL_PASSWORD)), "{:?}", urls(&node));
-    ready(&node).await;
+    wait_until_ready(&node).await;
     let migration_done = async {
         while !ALL.iter().all(|name| is_done(&*node.store().view(), name)) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(HANG_GUARD, migration_done).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, migration_done).await.unwrap();
     assert!(node.store().view().format_level() >= UPGRADES_LEVEL);
 
     let after = tokens(&node);

@@ -101,7 +101,7 @@ fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, Ope
     let log = LogStore::open(WalConfig::new(&config.data_dir, cluster, config.node_id))?;
     let snapshots = SnapshotDir::open(&config.data_dir.join("snapshots"), cluster)?;
     let history = Arc::new(History::open(&config.data_dir.join("history"))?);
-    let state = StateMachine::open(snapshots.clone(), sink(history.clone()), config.format_level)?;
+    let state = StateMachine::open(snapshots.clone(), history_sink(history.clone()), config.format_level)?;
     Ok(Storage { identity, log, snapshots, state, history })
 }
 
@@ -116,7 +116,7 @@ async fn check_continuity(disk: &mut Storage) -> Result<(), OpenError> {
     }
 }
 
-fn sink(history: Arc<History>) -> HistorySink {
+fn history_sink(history: Arc<History>) -> HistorySink {
     Box::new(move |rows| {
         // Rows are numbered, so the repair task will detect the gap and fetch them from a peer.
         if let Err(error) = history.append(rows) {

@@ -18,8 +18,8 @@ use crate::wal::sync_dir;
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 /// How long to wait for the lock. A database that was just closed holds it until sled's threads have exited.
-const LOCK_WAIT: Duration = Duration::from_secs(5);
-const LOCK_POLL: Duration = Duration::from_millis(20);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
+const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Meta tree key for the anchor's row number at the last compaction.
 const COMPACTED_KEY: &[u8] = b"rewritten";
 /// Minimum number of removed rows that justifies a compaction.
@@ -40,7 +40,7 @@ pub(super) fn open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     }
     if let Err(error) = compact(dir, &opened) {
         tracing::warn!(error = %with_source(&error), "failed to compact the audit log");
-        remove(&swap_paths(dir).0)?;
+        remove(&compaction_paths(dir).0)?;
         return Ok(opened);
     }
     let tail = opened.reader.tail()?;
@@ -96,9 +96,9 @@ fn open_when_unlocked(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         match try_open(dir) {
             // sled reports a held lock as `Other`. Unrelated `Other` errors are still returned, after the timeout.
             Err(HistoryError::Store(sled::Error::Io(error)))
-                if error.kind() == io::ErrorKind::Other && started.elapsed() < LOCK_WAIT =>
+                if error.kind() == io::ErrorKind::Other && started.elapsed() < LOCK_TIMEOUT =>
             {
-                std::thread::sleep(LOCK_POLL);
+                std::thread::sleep(LOCK_POLL_INTERVAL);
             }
             opened => return opened,
         }
@@ -162,13 +162,13 @@ fn should_compact(opened: &OpenDatabase) -> Result<bool, HistoryError> {
 }
 
 /// Returns the temporary paths of the new and old databases.
-fn swap_paths(dir: &Path) -> (PathBuf, PathBuf) {
+fn compaction_paths(dir: &Path) -> (PathBuf, PathBuf) {
     (dir.with_extension("new"), dir.with_extension("old"))
 }
 
 /// Recovers from a crash during the swap. The old database is kept until the new one opens successfully.
 fn recover_compaction(dir: &Path) -> Result<(), HistoryError> {
-    let (new, old) = swap_paths(dir);
+    let (new, old) = compaction_paths(dir);
     if old.exists() {
         if dir.exists() && open_when_unlocked(dir).is_err() {
             remove(dir)?;
@@ -206,7 +206,7 @@ fn rename(from: &Path, to: &Path) -> Result<(), HistoryError> {
 }
 
 fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
-    let (new, _) = swap_paths(dir);
+    let (new, _) = compaction_paths(dir);
     let size = opened.db.size_on_disk()?;
     if DiskSpace::for_path(dir).is_ok_and(|space| space.free < size) {
         return Err(io_error("compact", dir)(io::ErrorKind::StorageFull.into()).into());
@@ -251,7 +251,7 @@ fn sync(path: &Path) -> io::Result<()> {
 
 /// Switches to the compacted database. Rolls back if it cannot be opened or its last row does not match `tail`.
 fn replace(dir: &Path, tail: HistoryHead) -> Result<OpenDatabase, HistoryError> {
-    let (new, old) = swap_paths(dir);
+    let (new, old) = compaction_paths(dir);
     rename(dir, &old)?;
     rename(&new, dir)?;
     match open_when_unlocked(dir) {

@@ -184,7 +184,7 @@ impl HistoryReader {
             }
             keep_top(&mut best, query, limit);
         }
-        best.sort_unstable_by(|one, other| order(query, one, other));
+        best.sort_unstable_by(|one, other| compare_rows(query, one, other));
         Ok(SearchResult { total, numbers: page(best.into_iter().map(|(_, number)| number), query) })
     }
 }
@@ -205,12 +205,12 @@ fn top_rows(segment: &Segment, query: &Query, offsets: &[u16], limit: u64) -> Ve
 fn keep_top<T: Ord>(rows: &mut Vec<(T, u64)>, query: &Query, limit: u64) {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     if rows.len() > limit {
-        rows.select_nth_unstable_by(limit, |one, other| order(query, one, other));
+        rows.select_nth_unstable_by(limit, |one, other| compare_rows(query, one, other));
         rows.truncate(limit);
     }
 }
 
-fn order<T: Ord>(query: &Query, one: &(T, u64), other: &(T, u64)) -> Ordering {
+fn compare_rows<T: Ord>(query: &Query, one: &(T, u64), other: &(T, u64)) -> Ordering {
     if query.descending { other.cmp(one) } else { one.cmp(other) }
 }
 

@@ -30,7 +30,7 @@ use crate::mutex::locked;
 pub(super) const SEGMENT_ROWS: u64 = if cfg!(test) { 64 } else { 1 << 16 };
 /// Memory budget for cached segments. The oldest are evicted first.
 const CACHE_BYTES: usize = 128 * 1024 * 1024;
-const READ_ROWS: usize = 2048;
+const ROWS_PER_READ: usize = 2048;
 const ZSTD_LEVEL: i32 = 1;
 /// File signature. The last character is the format version.
 const MAGIC: &[u8; 8] = b"tessidx1";
@@ -247,7 +247,7 @@ impl Index {
                 return Ok(());
             }
             let last = complete.min(*row_range(segment_of(next)).end());
-            let rows = history.range(next, last, READ_ROWS)?;
+            let rows = history.range(next, last, ROWS_PER_READ)?;
             let Some(active) = &mut segments.active else { return Ok(()) };
             add_all(active, next, &rows)?;
             if active.segment.next_row() > *row_range(segment_of(next)).end() {
@@ -323,7 +323,7 @@ impl Index {
         while builder.segment.next_row() <= end {
             self.check_stopped()?;
             let next = builder.segment.next_row();
-            add_all(&mut builder, next, &history.range(next, end, READ_ROWS)?)?;
+            add_all(&mut builder, next, &history.range(next, end, ROWS_PER_READ)?)?;
         }
         Ok(builder.segment)
     }
@@ -387,7 +387,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn expired_segments_free_their_share_of_the_cache() {
+    fn expired_segments_are_evicted_from_the_cache() {
         let half = Arc::new(Segment { times: vec![0; CACHE_BYTES / 18], ..Segment::default() });
         let mut segments = Segments::default();
         segments.cache(0, &half);

@@ -153,7 +153,7 @@ fn packed_rows_are_readable_individually() {
 }
 
 #[test]
-fn a_directory_sled_cannot_open_is_moved_aside() {
+fn corrupt_database_is_moved_aside() {
     let (dir, history) = history_with_rows(9);
     drop(history);
     let path = dir.path().join("history");

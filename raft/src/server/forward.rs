@@ -17,7 +17,7 @@ use crate::proto::forward_request::Request;
 use crate::transport::forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES};
 
 /// Maximum number of responses buffered per peer.
-const REPLY_QUEUE: usize = 16 * 1024;
+const REPLY_QUEUE_CAPACITY: usize = 16 * 1024;
 
 /// Handles `first` and all later requests, and returns a stream of batched responses.
 pub(super) fn replies(
@@ -25,7 +25,7 @@ pub(super) fn replies(
     first: Vec<proto::ForwardRequest>,
     mut incoming: Streaming<proto::ForwardRequests>,
 ) -> impl Stream<Item = proto::ForwardReplies> + Send + use<> {
-    let (replies, queue) = mpsc::channel(REPLY_QUEUE);
+    let (replies, queue) = mpsc::channel(REPLY_QUEUE_CAPACITY);
     tokio::spawn(async move {
         let mut requests = first;
         loop {

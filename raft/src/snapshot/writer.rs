@@ -11,7 +11,7 @@ use crate::codec::{self, EnvelopeKind};
 use crate::disk::io_error;
 
 /// Bytes between syncs. A single large sync at the end would stall log writes on the same disk.
-const SYNC_BYTES: usize = 8 * 1024 * 1024;
+const SYNC_INTERVAL_BYTES: usize = 8 * 1024 * 1024;
 
 /// Writes a snapshot record by record.
 pub struct SnapshotWriter {
@@ -97,7 +97,7 @@ impl SnapshotWriter {
             self.file.write_all(part).map_err(io_error("write", path))?;
         }
         self.unsynced += stored.len();
-        if self.unsynced >= SYNC_BYTES {
+        if self.unsynced >= SYNC_INTERVAL_BYTES {
             self.unsynced = 0;
             self.file.flush().map_err(io_error("write", path))?;
             self.file.get_ref().sync_data().map_err(io_error("sync", path))?;

@@ -61,7 +61,7 @@ impl EncodedRecord<'_> {
 
     #[cfg(test)]
     pub(crate) fn decode(&self) -> (Key, Slot) {
-        (key(self.key), slot(self.slot))
+        (key(self.key), decode_slot(self.slot))
     }
 }
 
@@ -81,7 +81,7 @@ fn read<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> T {
     expect_intact(Reader::new(bytes).next())
 }
 
-fn slot(bytes: &[u8]) -> Slot {
+fn decode_slot(bytes: &[u8]) -> Slot {
     let (revision, created, record) = read(bytes);
     Slot { revision, created, record }
 }
@@ -147,7 +147,7 @@ impl Records {
     }
 
     pub(super) fn get(&self, key: &Key) -> Option<Slot> {
-        self.slots.get(&encode_key(key)).map(slot)
+        self.slots.get(&encode_key(key)).map(decode_slot)
     }
 
     pub(super) fn revision(&self, key: &Key) -> Revision {
@@ -166,15 +166,15 @@ impl Records {
         let key_bytes = encode_key(key);
         for index in &old_indexes {
             if !new_indexes.contains(index) {
-                self.touch(index, revision, 0, 1);
+                self.update_index_meta(index, revision, 0, 1);
                 self.members.remove(&member_key(index, &key_bytes));
             } else if index.tracks_content() {
-                self.touch(index, revision, 0, 0);
+                self.update_index_meta(index, revision, 0, 0);
             }
         }
         for index in &new_indexes {
             if !old_indexes.contains(index) {
-                self.touch(index, revision, 1, 0);
+                self.update_index_meta(index, revision, 1, 0);
                 self.members.insert(&member_key(index, &key_bytes), &[]);
             }
         }
@@ -220,7 +220,7 @@ impl Records {
     }
 
     /// Sets the revision of an index and adjusts its member count.
-    fn touch(&mut self, index: &IndexKey, revision: Revision, added: u64, removed: u64) {
+    fn update_index_meta(&mut self, index: &IndexKey, revision: Revision, added: u64, removed: u64) {
         let prefix = encode_index_key(index);
         let members = self.get_index_meta(&prefix).map_or(0, |(_, members)| members);
         self.put_index_meta(&prefix, index, revision, members.saturating_add(added).saturating_sub(removed));
@@ -290,7 +290,7 @@ impl Records {
         let _ = self
             .slots
             .iter_from(&encode_key(from))
-            .try_for_each(|(key_bytes, bytes)| step(&key(key_bytes), &slot(bytes)));
+            .try_for_each(|(key_bytes, bytes)| step(&key(key_bytes), &decode_slot(bytes)));
     }
 
     pub(super) fn tokens<'s>(&'s self, from: &str, step: TokenScanVisitor<'_, 's>) {

@@ -338,7 +338,7 @@ fn idle_sessions_expire_by_replicated_time() {
 }
 
 #[test]
-fn only_set_time_back_rewinds_time() {
+fn time_goes_backwards_only_on_explicit_command() {
     let mut state = state_with_sessions();
     state.apply(UnixMillis(90_000), write(1, 1, 0, 1), &mut Vec::new());
     state.apply(UnixMillis(1000), write(1, 2, 0, 1), &mut Vec::new());

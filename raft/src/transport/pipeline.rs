@@ -28,7 +28,7 @@ use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::Status;
 
 use crate::cluster_time::monotonic_ms;
-use crate::log_store::READ_BUDGET;
+use crate::log_store::MAX_READ_BYTES;
 use crate::mutex::locked;
 use crate::proto::{self, append_reply};
 use crate::round_trip::IN_FLIGHT_MAX;
@@ -36,7 +36,7 @@ use crate::round_trip::IN_FLIGHT_MAX;
 /// Commit index updates sent this soon after a regular request do not ask for a response.
 const COMMIT_NOTICE_WINDOW: Duration = Duration::from_millis(10);
 /// Maximum number of requests in flight. Allows one heartbeat or commit update per entry.
-const WINDOW: usize = 2 * IN_FLIGHT_MAX as usize;
+const MAX_IN_FLIGHT_REQUESTS: usize = 2 * IN_FLIGHT_MAX as usize;
 
 /// Metadata for a request that is awaiting its response.
 #[derive(Clone, Copy)]
@@ -80,8 +80,8 @@ struct Outgoing {
 
 impl Outgoing {
     fn has_room(&self) -> bool {
-        self.in_flight.len() < WINDOW
-            && self.in_flight.iter().map(|sent| sent.bytes).sum::<usize>() < READ_BUDGET
+        self.in_flight.len() < MAX_IN_FLIGHT_REQUESTS
+            && self.in_flight.iter().map(|sent| sent.bytes).sum::<usize>() < MAX_READ_BYTES
     }
 
     fn send(&mut self, request: proto::AppendRequest) {

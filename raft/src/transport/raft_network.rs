@@ -21,7 +21,7 @@ use tonic::Status;
 
 use super::client::{PeerChannels, Peers, VoteTransport as _};
 use super::pipeline::{Ack, Pipeline, SentRequest};
-use super::{SNAPSHOT_FRAME, protobuf, required};
+use super::{SNAPSHOT_CHUNK_BYTES, protobuf, required};
 use crate::disk::is_fd_exhaustion;
 use crate::log_store::LogReader;
 use crate::proto;
@@ -234,8 +234,8 @@ fn send_file(
     use proto::snapshot_frame::Frame;
     let mut frame = Frame::Start(start);
     while sender.blocking_send(proto::SnapshotFrame { frame: Some(frame) }).is_ok() {
-        let mut data = Vec::with_capacity(SNAPSHOT_FRAME);
-        let limit = u64::try_from(SNAPSHOT_FRAME).unwrap_or(u64::MAX);
+        let mut data = Vec::with_capacity(SNAPSHOT_CHUNK_BYTES);
+        let limit = u64::try_from(SNAPSHOT_CHUNK_BYTES).unwrap_or(u64::MAX);
         if (&mut file).take(limit).read_to_end(&mut data)? == 0 {
             break;
         }

@@ -116,7 +116,7 @@ fn config(dir: &Path) -> WalConfig {
     WalConfig { segment_bytes: 4096, ..WalConfig::new(dir, CLUSTER, 1) }
 }
 
-fn normal(term: u64, index: u64, length: usize) -> EntryRecord {
+fn normal_entry(term: u64, index: u64, length: usize) -> EntryRecord {
     let fill = u8::try_from(index % 251 + 1).unwrap();
     EntryRecord {
         position: LogPosition { term, node: 1, index },
@@ -146,7 +146,7 @@ fn contents_survive_reopen() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, empty) = Wal::open(config(dir.path())).unwrap();
     assert_eq!(empty, LogContents::default());
-    let entries: Vec<_> = (0..10).map(|index| normal(1, index, 100)).collect();
+    let entries: Vec<_> = (0..10).map(|index| normal_entry(1, index, 100)).collect();
     append(&wal, entries.clone());
     let vote = VoteRecord { term: 2, node: 3, committed: true };
     wait_durable(|done| wal.save_vote(vote, done)).unwrap();
@@ -163,20 +163,20 @@ fn contents_survive_reopen() {
 }
 
 #[test]
-fn old_segments_are_deleted_and_the_vote_outlives_them() {
+fn vote_survives_deletion_of_old_segments() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, _) = Wal::open(config(dir.path())).unwrap();
     let vote = VoteRecord { term: 7, node: 2, committed: false };
     wait_durable(|done| wal.save_vote(vote, done)).unwrap();
     for index in 0..40 {
-        append(&wal, vec![normal(7, index, 1000)]);
+        append(&wal, vec![normal_entry(7, index, 1000)]);
     }
     let segments = || fs::read_dir(dir.path().join("wal")).unwrap().count();
     let before = segments();
     assert!(before > 5, "{before} segments");
-    wait_durable(|done| wal.purge(normal(7, 35, 0).position, done)).unwrap();
+    wait_durable(|done| wal.purge(normal_entry(7, 35, 0).position, done)).unwrap();
     // Segments are deleted after the purge is acknowledged, so wait for one more write.
-    append(&wal, vec![normal(7, 40, 10)]);
+    append(&wal, vec![normal_entry(7, 40, 10)]);
     assert!(segments() <= 3, "{} segments", segments());
     drop(wal);
     let first = segment::list_segments(&dir.path().join("wal")).unwrap()[0].0;
@@ -184,16 +184,16 @@ fn old_segments_are_deleted_and_the_vote_outlives_them() {
     let (wal, contents) = Wal::open(config(dir.path())).unwrap();
     assert_eq!(contents.vote, Some(vote));
     assert_eq!(indexes(&contents), [36, 37, 38, 39, 40]);
-    append(&wal, vec![normal(7, 41, 10)]);
+    append(&wal, vec![normal_entry(7, 41, 10)]);
 }
 
 #[test]
 fn a_snapshot_ahead_of_the_log_replaces_it() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, _) = Wal::open(config(dir.path())).unwrap();
-    append(&wal, (0..5).map(|index| normal(1, index, 2000)).collect());
-    wait_durable(|done| wal.purge(normal(4, 90, 0).position, done)).unwrap();
-    append(&wal, vec![normal(4, 91, 10)]);
+    append(&wal, (0..5).map(|index| normal_entry(1, index, 2000)).collect());
+    wait_durable(|done| wal.purge(normal_entry(4, 90, 0).position, done)).unwrap();
+    append(&wal, vec![normal_entry(4, 91, 10)]);
     drop(wal);
     let (_wal, contents) = Wal::open(config(dir.path())).unwrap();
     assert_eq!(indexes(&contents), [91]);
@@ -220,10 +220,10 @@ fn queued_writes_share_one_sync() {
         let sender = sender.clone();
         Box::new(move |outcome| sender.send((index, outcome)).unwrap())
     };
-    wal.append(vec![normal(1, 0, 10)], callback(0));
+    wal.append(vec![normal_entry(1, 0, 10)], callback(0));
     blocked.1.recv_timeout(TEST_TIMEOUT).unwrap();
     for index in 1..50 {
-        wal.append(vec![normal(1, index, 10)], callback(index));
+        wal.append(vec![normal_entry(1, index, 10)], callback(index));
     }
     release.send(()).unwrap();
     for index in 0..50 {
@@ -241,10 +241,10 @@ fn failed_sync_is_fatal_and_keeps_acknowledged_entries() {
         _ => Ok(()),
     }));
     let (wal, _) = Wal::open(WalConfig { before_sync: Some(hook), ..config(dir.path()) }).unwrap();
-    append(&wal, vec![normal(1, 0, 10)]);
-    append(&wal, vec![normal(1, 1, 10)]);
+    append(&wal, vec![normal_entry(1, 0, 10)]);
+    append(&wal, vec![normal_entry(1, 1, 10)]);
     for index in [2, 3] {
-        let failure = wait_durable(|done| wal.append(vec![normal(1, index, 10)], done)).unwrap_err();
+        let failure = wait_durable(|done| wal.append(vec![normal_entry(1, index, 10)], done)).unwrap_err();
         assert_eq!(failure.to_string(), "the write-ahead log failed: no power");
     }
     let failure = wait_durable(|done| wal.save_vote(VoteRecord::default(), done)).unwrap_err();
@@ -284,14 +284,14 @@ fn foreign_or_locked_directory_is_rejected() {
 }
 
 /// Creates a log with three writes. Returns the segment path, its used bytes and the offset of the last write.
-fn three_writes(dir: &Path) -> (PathBuf, Vec<u8>, usize) {
+fn log_with_three_writes(dir: &Path) -> (PathBuf, Vec<u8>, usize) {
     let config = WalConfig { segment_bytes: SEGMENT_BYTES, ..config(dir) };
     let (wal, _) = Wal::open(config).unwrap();
-    append(&wal, vec![normal(1, 0, 300)]);
-    append(&wal, vec![normal(1, 1, 300)]);
+    append(&wal, vec![normal_entry(1, 0, 300)]);
+    append(&wal, vec![normal_entry(1, 1, 300)]);
     let path = dir.join("wal").join("00000000000000000001.wal");
     let before = used_len(&fs::read(&path).unwrap());
-    append(&wal, vec![normal(1, 2, 300), normal(1, 3, 300), normal(1, 4, 300)]);
+    append(&wal, vec![normal_entry(1, 2, 300), normal_entry(1, 3, 300), normal_entry(1, 4, 300)]);
     drop(wal);
     let mut bytes = fs::read(&path).unwrap();
     bytes.truncate(used_len(&bytes));
@@ -328,7 +328,7 @@ proptest! {
     #[test]
     fn any_prefix_of_the_last_write_is_a_torn_tail(cut_at in any::<prop::sample::Index>(), zeros in any::<bool>()) {
         let dir = tempfile::tempdir().unwrap();
-        let (path, bytes, before) = three_writes(dir.path());
+        let (path, bytes, before) = log_with_three_writes(dir.path());
         let cut = before + cut_at.index(bytes.len() - before);
         let mut torn = bytes[..cut].to_vec();
         if zeros {
@@ -337,7 +337,7 @@ proptest! {
         fs::write(&path, &torn).unwrap();
         let below_mark = matches!(expect_corruption(dir.path()), Corruption::BelowMark { acknowledged: 5, .. });
         prop_assert!(below_mark);
-        rewind_mark(dir.path(), &normal(1, 1, 0), 2);
+        rewind_mark(dir.path(), &normal_entry(1, 1, 0), 2);
         let contents = reopen(dir.path()).unwrap();
         let found = indexes(&contents);
         prop_assert!((2..5).contains(&found.len()));
@@ -345,7 +345,7 @@ proptest! {
         // The recovered log accepts new appends.
         let (wal, _) = Wal::open(config(dir.path())).unwrap();
         let next = found.len() as u64;
-        append(&wal, vec![normal(2, next, 50)]);
+        append(&wal, vec![normal_entry(2, next, 50)]);
         drop(wal);
         let reopened = reopen(dir.path()).unwrap();
         prop_assert_eq!(reopened.last().map(|last| (last.term, last.index)), Some((2, next)));
@@ -355,12 +355,12 @@ proptest! {
 #[test]
 fn pages_of_the_last_write_may_arrive_in_any_order() {
     let dir = tempfile::tempdir().unwrap();
-    let (path, bytes, before) = three_writes(dir.path());
+    let (path, bytes, before) = log_with_three_writes(dir.path());
     let mut torn = bytes;
     torn[before..before + 100].fill(0);
     fs::write(&path, &torn).unwrap();
     assert!(matches!(expect_corruption(dir.path()), Corruption::BelowMark { found: 2, acknowledged: 5 }));
-    rewind_mark(dir.path(), &normal(1, 1, 0), 2);
+    rewind_mark(dir.path(), &normal_entry(1, 1, 0), 2);
     let contents = reopen(dir.path()).unwrap();
     assert_eq!(indexes(&contents), [0, 1]);
     assert!(contents.torn_bytes > 0);
@@ -371,11 +371,11 @@ fn pages_of_the_last_write_may_arrive_in_any_order() {
 #[test]
 fn corruption_before_later_write_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
-    let (path, bytes, before) = three_writes(dir.path());
+    let (path, bytes, before) = log_with_three_writes(dir.path());
     let mut corrupted = bytes;
     corrupted[before - 20] ^= 1;
     fs::write(&path, &corrupted).unwrap();
-    rewind_mark(dir.path(), &normal(1, 0, 0), 1);
+    rewind_mark(dir.path(), &normal_entry(1, 0, 0), 1);
     let found = expect_corruption(dir.path());
     assert!(matches!(found, Corruption::BadRecord { later: 3..=5, .. }), "{found}");
     let text = reopen(dir.path()).unwrap_err().to_string();
@@ -388,7 +388,7 @@ fn missing_or_swapped_file_is_rejected() {
         let dir = tempfile::tempdir().unwrap();
         let (wal, _) = Wal::open(config(dir.path())).unwrap();
         for index in 0..20 {
-            append(&wal, vec![normal(1, index, 1000)]);
+            append(&wal, vec![normal_entry(1, index, 1000)]);
         }
         drop(wal);
         corrupt(dir.path());

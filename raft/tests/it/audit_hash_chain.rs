@@ -91,7 +91,7 @@ async fn modified_row_is_reported() {
 }
 
 #[tokio::test]
-async fn rewritten_chain_mismatches_replicated_head() {
+async fn rewritten_chain_does_not_match_replicated_head() {
     let mut nodes = cluster_with_rows(30).await;
     let victim = nodes.any_follower().await;
     nodes.get(victim).snapshot().await.unwrap();

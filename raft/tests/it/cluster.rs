@@ -97,7 +97,7 @@ async fn state_survives_full_cluster_restart() {
 }
 
 #[tokio::test]
-async fn single_node_is_a_cluster() {
+async fn single_node_cluster_works() {
     let mut nodes = TestCluster::bootstrap(1, |_| {}).await;
     assert_committed(nodes.get(1).commit(set("t", 1)).await);
     nodes.kill(1).await;

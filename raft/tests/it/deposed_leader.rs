@@ -10,8 +10,8 @@ use crate::support::{
 };
 
 /// The replication backoff is capped at one second.
-const UNTIL_MAX_BACKOFF: Duration = Duration::from_millis(1600);
-const PAST_MAX_BACKOFF: Duration = Duration::from_millis(1500);
+const TIME_TO_REACH_MAX_BACKOFF: Duration = Duration::from_millis(1600);
+const LONGER_THAN_MAX_BACKOFF: Duration = Duration::from_millis(1500);
 
 /// Node roles after the leadership transfer.
 struct Roles {
@@ -26,7 +26,7 @@ async fn transfer_with_lagging_follower(nodes: &mut TestCluster) -> Roles {
     assert_committed(nodes.get(old_leader).commit(set("t", 1)).await);
     nodes.converged_state().await;
     nodes.kill(follower).await;
-    let pause = tokio::time::sleep(UNTIL_MAX_BACKOFF);
+    let pause = tokio::time::sleep(TIME_TO_REACH_MAX_BACKOFF);
     commit_each(&nodes.get(old_leader), "t", 2..=10).await;
     pause.await;
     let successor = nodes.any_follower().await;
@@ -41,7 +41,8 @@ async fn deposed_leader_survives_purge_of_unreplicated_entries() {
     let old_leader = nodes.get(roles.old_leader);
     old_leader.snapshot().await.unwrap();
     wait_until("there is a snapshot", || old_leader.status().snapshot_index > 0).await;
-    assert_stays_true("the old leader keeps running", PAST_MAX_BACKOFF, || old_leader.is_running()).await;
+    assert_stays_true("the old leader keeps running", LONGER_THAN_MAX_BACKOFF, || old_leader.is_running())
+        .await;
     assert_committed(old_leader.commit(set("t", 11)).await);
     nodes.start(roles.offline).await;
     assert_eq!(counter(&*nodes.converged_state().await, "t"), 11);

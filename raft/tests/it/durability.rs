@@ -192,7 +192,7 @@ fn run_child(dir: &Path, seed: u64, kill_after: u64) -> u64 {
 
 /// Runs one round and checks that the log contains everything acknowledged: it must match the state after the
 /// acknowledged operations, or after some more records that were in flight.
-fn round(dir: &Path, model: &mut Model, seed: u64) -> u64 {
+fn run_kill_round(dir: &Path, model: &mut Model, seed: u64) -> u64 {
     let mut random = Random(seed);
     let acknowledged = run_child(dir, seed, 1 + Random(!seed).below(120));
     for _ in 0..acknowledged {
@@ -220,7 +220,7 @@ fn nothing_acknowledged_is_lost_by_kill_9() {
     let rounds = std::env::var(ROUNDS).map_or(20, |rounds| rounds.parse().unwrap());
     let dir = tempfile::tempdir().unwrap();
     let mut model = Model::default();
-    let acknowledged: u64 = (0..rounds).map(|seed| round(dir.path(), &mut model, seed)).sum();
+    let acknowledged: u64 = (0..rounds).map(|seed| run_kill_round(dir.path(), &mut model, seed)).sum();
     assert!(acknowledged >= rounds);
     assert!(model.purged.is_some() && model.vote.is_some() && !model.entries.is_empty());
 }
@@ -230,7 +230,7 @@ fn nothing_acknowledged_is_lost_by_kill_9() {
 fn crashed_log(dir: &Path) -> Model {
     let mut model = Model::default();
     for seed in 100.. {
-        round(dir, &mut model, seed);
+        run_kill_round(dir, &mut model, seed);
         if seed >= 103 && used_len(&newest_segment(dir)) > 16 * 1024 {
             break;
         }

@@ -66,7 +66,7 @@ impl RowFormat {
         }
     }
 
-    fn rows(&self, rows: &[AuditLogRow], first: bool) -> Vec<u8> {
+    fn encode_rows(&self, rows: &[AuditLogRow], first: bool) -> Vec<u8> {
         let mut text = Vec::new();
         for (count, row) in rows.iter().enumerate() {
             if count > 0 || !first {
@@ -95,7 +95,7 @@ impl RowFormat {
         }
         let rows = audit_log.rows(numbers).await.map_err(search_failure)?;
         let mut body = self.prefix.clone().into_bytes();
-        body.extend(self.rows(&rows, true));
+        body.extend(self.encode_rows(&rows, true));
         body.extend_from_slice(self.suffix.as_bytes());
         Ok(Reply::new(content_type, body))
     }
@@ -108,7 +108,7 @@ impl RowFormat {
         for part in numbers.chunks(CHUNK_ROWS) {
             match audit_log.rows(part.to_vec()).await {
                 Ok(rows) => {
-                    let text = self.rows(&rows, first);
+                    let text = self.encode_rows(&rows, first);
                     first &= rows.is_empty();
                     if !sender.send(text).await {
                         return;

@@ -4,7 +4,7 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Number, Text, optional, value, value_with};
+use tessera_api_http::endpoint_doc::{Doc, Number, Text, optional, value, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
@@ -37,7 +37,7 @@ struct Config {
 }
 
 pub(crate) const CHECK_STATUS: Doc =
-    Doc::new("Checks whether the replicated store is available.", &[value_with::<bool, Status>()])
+    Doc::new("Checks whether the replicated store is available.", &[value_with_detail::<bool, Status>()])
         .statuses(&[(500, "The store is unavailable.")]);
 
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {

@@ -6,7 +6,9 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, Param, Secret, Text, optional, value_with};
+use tessera_api_http::endpoint_doc::{
+    AnyJson, Content, Doc, Param, Secret, Text, optional, value_with_detail,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, ReplyOutcome};
 use tessera_core::decide::login::phone_app::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
@@ -29,7 +31,7 @@ const PARAMS: &[Param] = &[
 
 pub(crate) const PUSH: Doc = Doc::new(
     "Serves the privacyIDEA Authenticator: pairing, polling and responses.",
-    &[value_with::<AnyJson, Members<AnyJson>>(), Content::Failure, Content::Other("text/html")],
+    &[value_with_detail::<AnyJson, Members<AnyJson>>(), Content::Failure, Content::Other("text/html")],
 )
 .statuses(&[(400, "The app's request is invalid.")])
 .notes("GET lists a phone's pending requests. The phone signs every request, so no session is required.")

@@ -40,7 +40,7 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDE
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let mut call = normalize(call, "validate/check");
     let request = PrivacyideaCheck {
-        credential: read(&mut call),
+        credential: read_credential(&mut call),
         supports_offline: is_from_plugin(&call, &OFFLINE_PLUGINS),
     };
     let is_passkey = matches!(request.credential, Credential::Passkey(_));
@@ -85,7 +85,7 @@ pub(crate) const RADIUSCHECK: Doc =
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
     // FreeRADIUS's `rest` module does not double-encode parameters, unlike the plugin with the same user agent.
     let mut call = call.audited_as("validate/check");
-    let request = PrivacyideaCheck { credential: read(&mut call), supports_offline: false };
+    let request = PrivacyideaCheck { credential: read_credential(&mut call), supports_offline: false };
     Ok(match run(&call, request).await?.verdict.accepted {
         true => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
         false => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
@@ -119,7 +119,7 @@ pub(super) fn base_check(call: &Call) -> Check {
     }
 }
 
-fn read(call: &mut Call) -> Credential {
+fn read_credential(call: &mut Call) -> Credential {
     let transaction_id = call.params.transaction().map(str::to_owned);
     // Challenges from `initialize` are not stored. They can be recognised by their non-numeric transaction ID.
     let is_stored = transaction_id

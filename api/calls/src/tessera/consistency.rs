@@ -81,7 +81,7 @@ pub(crate) const COMPARE: Doc = Doc::new("Compares the states of all nodes.", &[
 /// Creates a checkpoint and compares all nodes' states at it, waiting up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
-    let limit = number(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT);
+    let limit = number_param(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT);
     let limit = Duration::from_secs(limit.clamp(*TIMEOUT_RANGE.start(), *TIMEOUT_RANGE.end()));
     let states = store.compare_states(limit).await.map_err(RunError::from)?;
     let nodes: Vec<NodeComparison> = states
@@ -151,11 +151,11 @@ pub(crate) const HISTORY: Doc =
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let node = store.status().node_id;
-    if let Some(row) = number(&call, "row")? {
+    if let Some(row) = number_param(&call, "row")? {
         let hash = store.history().hash(row).map_err(|error| read_failure(&error))?;
         return Ok(reply::value(Row { node, row, hash: hash.map(|hash| HEXLOWER.encode(&hash)) }));
     }
-    let from = number(&call, "from")?.unwrap_or(1);
+    let from = number_param(&call, "from")?.unwrap_or(1);
     let audit =
         call.shared.node.verify_audit(from, BATCH_ROWS).await.map_err(|error| read_failure(&error))?;
     let check = audit.chain;
@@ -201,7 +201,7 @@ fn read_failure(error: &dyn std::error::Error) -> Failure {
     Failure::Refused { refusal: Refusal::Other(format!("failed to read the audit log: {error}")), id: 1 }
 }
 
-fn number(call: &Call, name: &str) -> Result<Option<u64>, Failure> {
+fn number_param(call: &Call, name: &str) -> Result<Option<u64>, Failure> {
     let Some(text) = call.params.text(name) else { return Ok(None) };
     match text.parse() {
         Ok(number) if number > 0 => Ok(Some(number)),

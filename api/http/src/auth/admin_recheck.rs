@@ -83,7 +83,7 @@ impl RevalidationCache {
 mod tests {
     use super::*;
 
-    const AGE: Duration = Duration::from_secs(10);
+    const CACHE_TTL: Duration = Duration::from_secs(10);
 
     fn claims(jti: &str, username: &str, credential: &str) -> Claims {
         let sub = Subject {
@@ -110,12 +110,12 @@ mod tests {
 
     #[test]
     fn entries_are_per_session_and_expire() {
-        let (cache, now) = (RevalidationCache::new(AGE), Instant::now());
+        let (cache, now) = (RevalidationCache::new(CACHE_TTL), Instant::now());
         let (one, other) = (claims("a", "eve", "x"), claims("b", "eve", "x"));
         assert!(!cache.is_fresh(&one, now));
         cache.remember(&one, now);
         assert!(cache.is_fresh(&one, now) && !cache.is_fresh(&other, now));
-        assert!(!cache.is_fresh(&one, now + AGE));
+        assert!(!cache.is_fresh(&one, now + CACHE_TTL));
         for older in [claims("a", "EVE", "x"), claims("a", "eve", "")] {
             assert!(!cache.is_fresh(&older, now), "{older:?}");
         }
@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn memory_is_bounded() {
-        let (cache, now) = (RevalidationCache::new(AGE), Instant::now());
+        let (cache, now) = (RevalidationCache::new(CACHE_TTL), Instant::now());
         for number in 0..=SESSIONS_MAX {
             cache.remember(&claims(&number.to_string(), "eve", "x"), now);
         }

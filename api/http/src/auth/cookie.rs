@@ -11,7 +11,7 @@ use tessera_core::secret::hmac_sha256;
 use crate::reply::Reply;
 
 /// Carries the session token.
-const ACCESS: &str = "access_token_cookie";
+const SESSION_COOKIE_NAME: &str = "access_token_cookie";
 /// Carries the CSRF token. Readable by page scripts.
 const CSRF: &str = "csrf_access_token";
 /// Cookies that older clients may still hold. Cleared at logout.
@@ -44,18 +44,18 @@ impl CookieNames {
 
     /// Returns the cluster-specific names of the session and CSRF cookies.
     pub(super) fn cluster_specific(&self) -> [String; 2] {
-        [ACCESS, CSRF].map(|name| format!("{name}_{}", self.cluster))
+        [SESSION_COOKIE_NAME, CSRF].map(|name| format!("{name}_{}", self.cluster))
     }
 
-    fn pairs(&self) -> Vec<[String; 2]> {
-        let common = self.common.then(|| [ACCESS, CSRF].map(str::to_owned));
+    fn name_pairs(&self) -> Vec<[String; 2]> {
+        let common = self.common.then(|| [SESSION_COOKIE_NAME, CSRF].map(str::to_owned));
         common.into_iter().chain([self.cluster_specific()]).collect()
     }
 
     /// Returns the request's session tokens under the cluster-specific and the common name.
     pub fn tokens<'a>(&self, headers: &'a HeaderMap) -> [Option<&'a str>; 2] {
         let [own, _] = self.cluster_specific();
-        [read(headers, &own), read(headers, ACCESS)]
+        [read(headers, &own), read(headers, SESSION_COOKIE_NAME)]
     }
 }
 
@@ -89,7 +89,7 @@ impl CookieOptions {
 
     /// Adds the session cookies to a reply.
     pub fn set(self, reply: Reply, names: &CookieNames, token: &str, csrf: &str) -> Reply {
-        names.pairs().iter().fold(reply, |reply, [access, readable]| {
+        names.name_pairs().iter().fold(reply, |reply, [access, readable]| {
             let reply = with_cookie(reply, &self.format(access, token, true));
             with_cookie(reply, &self.format(readable, csrf, false))
         })
@@ -99,7 +99,7 @@ impl CookieOptions {
 /// Clears all cookies of a session.
 pub fn clear(reply: Reply, names: &CookieNames) -> Reply {
     let legacy_names = LEGACY_NAMES.iter().filter(|_| names.common).map(|name| (*name).to_owned());
-    names.pairs().into_iter().flatten().chain(legacy_names).fold(reply, |reply, name| {
+    names.name_pairs().into_iter().flatten().chain(legacy_names).fold(reply, |reply, name| {
         let expiry = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/; SameSite=Lax";
         with_cookie(reply, &format!("{name}=; {expiry}"))
     })
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
     use crate::reply;
 
-    fn lines(reply: &Reply) -> Vec<&str> {
+    fn set_cookie_headers(reply: &Reply) -> Vec<&str> {
         reply.headers.get_all(SET_COOKIE).iter().map(|value| value.to_str().unwrap()).collect()
     }
 
@@ -127,11 +127,11 @@ mod tests {
     }
 
     #[test]
-    fn only_the_token_is_hidden_from_scripts() {
+    fn only_the_session_cookie_is_http_only() {
         let rules = CookieOptions { secure: true, session: false };
         let reply = rules.set(reply::value(true), &names(true), "TOKEN", "CSRF");
         assert_eq!(
-            lines(&reply),
+            set_cookie_headers(&reply),
             [
                 "access_token_cookie=TOKEN; Max-Age=31540000; Secure; HttpOnly; Path=/; SameSite=Lax",
                 "csrf_access_token=CSRF; Max-Age=31540000; Secure; Path=/; SameSite=Lax",
@@ -142,7 +142,7 @@ mod tests {
         let rules = CookieOptions { secure: false, session: true };
         let reply = rules.set(reply::value(true), &names(false), "TOKEN", "CSRF");
         assert_eq!(
-            lines(&reply),
+            set_cookie_headers(&reply),
             [
                 "access_token_cookie_00c0ffee=TOKEN; HttpOnly; Path=/; SameSite=Lax",
                 "csrf_access_token_00c0ffee=CSRF; Path=/; SameSite=Lax"
@@ -154,8 +154,10 @@ mod tests {
     fn logout_keeps_common_cookies_of_another_cluster() {
         for (common, count) in [(true, 6), (false, 2)] {
             let reply = clear(reply::value(true), &names(common));
-            assert_eq!(lines(&reply).len(), count);
-            assert!(lines(&reply).iter().all(|line| line.contains("Thu, 01 Jan 1970 00:00:00 GMT")));
+            assert_eq!(set_cookie_headers(&reply).len(), count);
+            assert!(
+                set_cookie_headers(&reply).iter().all(|line| line.contains("Thu, 01 Jan 1970 00:00:00 GMT"))
+            );
         }
     }
 

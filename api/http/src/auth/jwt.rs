@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_checked() {
+    fn validity_period_is_enforced() {
         let token = VECTOR.trim();
         assert!(verify(token, KEY, 1_795_294_979).is_ok());
         assert_eq!(verify(token, KEY, 1_795_294_980), Err(InvalidToken));

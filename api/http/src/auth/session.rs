@@ -104,13 +104,13 @@ fn new_identity(
         jti: Uuid::new_v4().to_string(),
         fingerprint,
         credential: credential.unwrap_or_default(),
-        user_id: claimed_id(admitted),
+        user_id: user_id_claim(admitted),
         started_at: admitted.at,
     })
 }
 
 /// Returns the value of [`Subject::user_id`].
-fn claimed_id(admitted: &AuthenticatedAdmin) -> String {
+fn user_id_claim(admitted: &AuthenticatedAdmin) -> String {
     if is_local_admins(&admitted.administrator.resolver) {
         String::new()
     } else {
@@ -346,7 +346,7 @@ impl Claims {
         }
         self.sub.username.clone_from(&current.administrator.login);
         self.sub.ignores_case = current.administrator.lowercase_login.is_some();
-        self.sub.user_id = claimed_id(current);
+        self.sub.user_id = user_id_claim(current);
         true
     }
 

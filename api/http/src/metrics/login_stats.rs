@@ -108,12 +108,12 @@ mod tests {
     use super::*;
     use crate::reply::ReplyOutcome;
 
-    const LONGEST: Duration = Duration::from_secs(30);
+    const MAX_LATENCY: Duration = Duration::from_secs(30);
 
     #[test]
     fn percentiles_use_bucket_upper_bounds() {
         let metrics = Metrics::new().unwrap();
-        assert_eq!(metrics.load().percentile(50, LONGEST), None);
+        assert_eq!(metrics.load().percentile(50, MAX_LATENCY), None);
         let (check, other) = (metrics.endpoint("/validate/check"), metrics.endpoint("/admin/show"));
         other.observe(ReplyOutcome::Ok, Duration::from_secs(4));
         for millis in [2, 2, 2, 9_000] {
@@ -121,8 +121,8 @@ mod tests {
         }
         let load = metrics.load();
         assert_eq!((load.window, load.reading.total), (None, 4));
-        assert_eq!(load.percentile(50, LONGEST), Some(Duration::from_millis(2)));
-        assert_eq!(load.percentile(99, LONGEST), Some(LONGEST));
+        assert_eq!(load.percentile(50, MAX_LATENCY), Some(Duration::from_millis(2)));
+        assert_eq!(load.percentile(99, MAX_LATENCY), Some(MAX_LATENCY));
         assert_eq!(load.per_minute(Duration::from_secs(120)), 2);
     }
 

@@ -11,7 +11,7 @@ use super::drop_reason::DropReason;
 use crate::language::Language;
 
 /// Each drop reason is logged at most once per this interval, so that an attacker cannot flood the log.
-const LOG_SECONDS: u64 = 10;
+const LOG_INTERVAL_SECONDS: u64 = 10;
 /// How long a dropped packet is shown to administrators.
 const RETENTION_SECONDS: u64 = 600;
 
@@ -40,7 +40,7 @@ impl DropTracker {
         Ok(Self { counters, last: Mutex::default() })
     }
 
-    pub fn count(&self, reason: DropReason, from: IpAddr, now: UnixMillis) {
+    pub fn record_drop(&self, reason: DropReason, from: IpAddr, now: UnixMillis) {
         if let Some(counter) = self.counters.get(&reason) {
             counter.inc();
         }
@@ -48,8 +48,10 @@ impl DropTracker {
             return;
         }
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        let logged_at =
-            last.get(&reason).map(|last| last.logged_at).filter(|at| now < at.plus_seconds(LOG_SECONDS));
+        let logged_at = last
+            .get(&reason)
+            .map(|last| last.logged_at)
+            .filter(|at| now < at.plus_seconds(LOG_INTERVAL_SECONDS));
         last.insert(reason, LastDrop { from, at: now, logged_at: logged_at.unwrap_or(now) });
         drop(last);
         if logged_at.is_none() {

@@ -65,24 +65,24 @@ fn boundary(attributes: &str) -> Option<String> {
 /// # Errors
 /// If the body does not match its type, or there are too many parameters.
 pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, DecodeError> {
-    let mut collector = Collector::default();
+    let mut collector = ParamsBuilder::default();
     match kind {
-        BodyKind::Json => collector.json(body)?,
-        BodyKind::None => collector.urlencoded(query.unwrap_or_default().as_bytes())?,
+        BodyKind::Json => collector.parse_json(body)?,
+        BodyKind::None => collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?,
         BodyKind::Form => {
-            collector.urlencoded(query.unwrap_or_default().as_bytes())?;
-            collector.urlencoded(body)?;
+            collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
+            collector.parse_urlencoded(body)?;
         }
         BodyKind::Multipart(boundary) => {
-            collector.urlencoded(query.unwrap_or_default().as_bytes())?;
-            collector.multipart(body, &boundary)?;
+            collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
+            collector.parse_multipart(body, &boundary)?;
         }
     }
     Ok(collector.finish())
 }
 
 #[derive(Default)]
-struct Collector {
+struct ParamsBuilder {
     entries: Vec<(String, Value)>,
     files: Vec<(String, String, Vec<u8>)>,
     control: ControlParams,
@@ -91,8 +91,8 @@ struct Collector {
     garbled: bool,
 }
 
-impl Collector {
-    fn urlencoded(&mut self, text: &[u8]) -> Result<(), DecodeError> {
+impl ParamsBuilder {
+    fn parse_urlencoded(&mut self, text: &[u8]) -> Result<(), DecodeError> {
         if text.is_empty() {
             return Ok(());
         }
@@ -170,7 +170,7 @@ impl Collector {
         }
     }
 
-    fn json(&mut self, body: &[u8]) -> Result<(), DecodeError> {
+    fn parse_json(&mut self, body: &[u8]) -> Result<(), DecodeError> {
         let body = Zeroizing::new(self.text(body));
         let object: serde_json::Map<String, serde_json::Value> =
             serde_json::from_str(&body).map_err(|_| DecodeError::Json)?;
@@ -185,7 +185,7 @@ impl Collector {
         Ok(())
     }
 
-    fn multipart(&mut self, body: &[u8], boundary: &str) -> Result<(), DecodeError> {
+    fn parse_multipart(&mut self, body: &[u8], boundary: &str) -> Result<(), DecodeError> {
         let delimiter = format!("--{boundary}");
         let (_, mut rest) = split_once(body, delimiter.as_bytes()).ok_or(DecodeError::Multipart)?;
         let separator = format!("\r\n{delimiter}");
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn body_kinds() {
+    fn body_kind_is_derived_from_content_type() {
         for (header, kind) in [
             (None, BodyKind::None),
             (Some("application/x-www-form-urlencoded; charset=utf-8"), BodyKind::Form),

@@ -41,7 +41,7 @@ pub(super) async fn read(
     let mut reservation = shared.uploads.reserve();
     let body = collect(body, &parts.headers, bytes_max, &mut reservation).await.inspect_err(|page| {
         if page.status == StatusCode::PAYLOAD_TOO_LARGE {
-            shared.metrics.rate_limited(Limit::Size);
+            shared.metrics.record_limit_exceeded(Limit::Size);
         }
     })?;
     let kind =

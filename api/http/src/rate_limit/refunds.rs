@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::{LimitKey, MINUTE_MICROS, TRACKED_MAX};
+use super::{LimitKey, MINUTE_MICROS, TRACKED_KEYS_MAX};
 
 /// Refundable failures per user and key.
 #[derive(Debug, Default)]
@@ -60,7 +60,7 @@ impl Refunds {
 }
 
 fn account(accounts: &mut Accounts, key: (LimitKey, LimitKey), now: u64) -> &mut Account {
-    if accounts.len() >= TRACKED_MAX {
+    if accounts.len() >= TRACKED_KEYS_MAX {
         accounts.clear();
     }
     let new = Account { failures: 0, has_used_exception: false, ends_at: now.saturating_add(MINUTE_MICROS) };

@@ -86,11 +86,11 @@ fn failures_expire_one_at_a_time() {
     let all = keys_for(&refusals, "192.0.2.1", "user=alice");
     for count in 0..6 {
         assert_eq!(refusals.retry_after_at(&all, 0), None, "{count}");
-        refusals.count_at(&all, &[], 0);
+        refusals.record_failure_at(&all, &[], 0);
     }
     assert_eq!(refusals.retry_after_at(&all, 0), Some((all[0], Duration::from_secs(10))));
     assert_eq!(refusals.retry_after_at(&all, 10_000_000), None);
-    refusals.count_at(&all, &[], 10_000_000);
+    refusals.record_failure_at(&all, &[], 10_000_000);
     assert!(refusals.retry_after_at(&all, 10_000_000).is_some());
     assert_eq!(refusals.retry_after_at(&all, 100_000_000), None);
     let other = keys_for(&refusals, "192.0.2.2", "user=alice");
@@ -111,7 +111,7 @@ fn count_allowed(
     let is_decided = |round: &u32| {
         let is_free = refusals.retry_after_at(all, 0).is_none();
         if is_free {
-            refusals.count_at(all, refused, 0);
+            refusals.record_failure_at(all, refused, 0);
             refusals.refund_at(all, succeeds(*round), 0);
         }
         is_free
@@ -133,7 +133,7 @@ fn server_with_many_successful_users_is_not_throttled() {
 }
 
 #[test]
-fn own_logins_do_not_refund_guesses_at_others() {
+fn login_does_not_refund_other_users_failures() {
     let by_address = new_limiter(6, 0);
     let address = by_address.client_keys("192.0.2.1");
     assert_eq!(count_allowed(&by_address, &address, &[owner(1)], |_| owner(2)), 7, "one refund per minute");
@@ -149,7 +149,7 @@ fn user_limit_applies_across_addresses() {
     let refusals = new_limiter(0, 1);
     let first = keys_for(&refusals, "192.0.2.1", "user=alice&realm=corp");
     let second = keys_for(&refusals, "198.51.100.1", "user=ALICE&realm=Corp");
-    refusals.count_at(&first, &[], 0);
+    refusals.record_failure_at(&first, &[], 0);
     assert!(matches!(refusals.retry_after_at(&second, 0), Some((LimitKey::Name(_), _))));
     assert_eq!(refusals.retry_after_at(&keys_for(&refusals, "192.0.2.1", "user=bob&realm=corp"), 0), None);
 }
@@ -158,7 +158,7 @@ fn user_limit_applies_across_addresses() {
 fn alias_of_a_throttled_user_is_throttled() {
     let refusals = new_limiter(0, 1);
     let user_key = owner(1001);
-    refusals.count_at(&[user_key], &[], 0);
+    refusals.record_failure_at(&[user_key], &[], 0);
     let first = keys_for(&refusals, "192.0.2.1", "user=alice");
     assert_eq!(refusals.retry_after_at(&first, 0), None);
     refusals.record_alias(&first, user_key);
@@ -191,7 +191,7 @@ fn rotating_ipv6_subnets_does_not_evade_the_limit() {
     for network in 0..100 {
         let all = keys_for(&refusals, &format!("2001:db8:1:{network:x}::1"), "");
         if refusals.retry_after_at(&all, 0).is_none() {
-            refusals.count_at(&all, &[], 0);
+            refusals.record_failure_at(&all, &[], 0);
             refused += 1;
         }
     }
@@ -201,10 +201,10 @@ fn rotating_ipv6_subnets_does_not_evade_the_limit() {
 #[test]
 fn memory_is_bounded() {
     let refusals = new_limiter(1, 0);
-    for number in 0..=u32::try_from(TRACKED_MAX).unwrap() {
-        refusals.count_at(&[LimitKey::Client(IpAddr::from(number.to_be_bytes()), 32)], &[], 0);
+    for number in 0..=u32::try_from(TRACKED_KEYS_MAX).unwrap() {
+        refusals.record_failure_at(&[LimitKey::Client(IpAddr::from(number.to_be_bytes()), 32)], &[], 0);
     }
-    assert_eq!(refusals.free_at.lock().unwrap().len(), TRACKED_MAX);
+    assert_eq!(refusals.free_at.lock().unwrap().len(), TRACKED_KEYS_MAX);
 }
 
 #[test]

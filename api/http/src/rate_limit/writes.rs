@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{LimitKey, Limits, MINUTE_MICROS, TRACKED_MAX, multiplier, too_many_requests};
+use super::{LimitKey, Limits, MINUTE_MICROS, TRACKED_KEYS_MAX, multiplier, too_many_requests};
 use crate::reply::Reply;
 
 /// The minimum per-user allowance per minute, regardless of the failure limit. A login page polls about once a second.
@@ -74,13 +74,13 @@ impl WriteLimiter {
         })
     }
 
-    pub(crate) fn count(&self, client: &[LimitKey], write: Write) {
+    pub(crate) fn record_write(&self, client: &[LimitKey], write: Write) {
         let (mut refilled_at, now) =
             (self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner), self.now());
-        if refilled_at.len() >= TRACKED_MAX {
+        if refilled_at.len() >= TRACKED_KEYS_MAX {
             // Evict in bulk to keep this scan rare. Nearly exhausted allowances are kept if there is room.
             refilled_at.retain(|_, time| *time > now.saturating_add(MINUTE_MICROS / 2));
-            if refilled_at.len() >= TRACKED_MAX / 2 {
+            if refilled_at.len() >= TRACKED_KEYS_MAX / 2 {
                 refilled_at.clear();
             }
         }

@@ -35,9 +35,9 @@ where
             let row = row?;
             text.clear();
             if count == 0 {
-                line(&mut text, row.iter().map(|(name, _)| name));
+                append_line(&mut text, row.iter().map(|(name, _)| name));
             }
-            line(&mut text, row.iter().map(|(_, field)| field));
+            append_line(&mut text, row.iter().map(|(_, field)| field));
             out.write_all(text.as_bytes())?;
         }
         Ok(())
@@ -46,7 +46,7 @@ where
         .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment; filename=linotp-tokendata.csv"))
 }
 
-fn line<S: AsRef<str>>(text: &mut String, fields: impl IntoIterator<Item = S>) {
+fn append_line<S: AsRef<str>>(text: &mut String, fields: impl IntoIterator<Item = S>) {
     for field in fields {
         text.push('\'');
         text.extend(field.as_ref().chars().map(|c| if c.is_control() && c != '\t' { ' ' } else { c }));

@@ -14,7 +14,7 @@ const CSP: HeaderValue = HeaderValue::from_static(
      form-action 'self'; frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types part",
 );
 const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
-const PERMISSIONS: HeaderName = HeaderName::from_static("permissions-policy");
+const PERMISSIONS_POLICY: HeaderName = HeaderName::from_static("permissions-policy");
 
 /// Wraps a UI page. The referrer policy is `same-origin` because with `no-referrer`, browsers submit forms with
 /// `Origin: null`.
@@ -23,7 +23,7 @@ pub fn web_page(body: String) -> Reply {
         .header(CONTENT_SECURITY_POLICY, CSP)
         .header(REFERRER_POLICY, HeaderValue::from_static("same-origin"))
         .header(OPENER_POLICY, HeaderValue::from_static("same-origin"))
-        .header(PERMISSIONS, HeaderValue::from_static("camera=(), microphone=(), geolocation=()"))
+        .header(PERMISSIONS_POLICY, HeaderValue::from_static("camera=(), microphone=(), geolocation=()"))
         .header(VARY, HeaderValue::from_static("Cookie, Accept-Language"))
 }
 

@@ -8,17 +8,20 @@ use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 use tessera_core::ascii_json::escape_non_ascii;
 
 pub(super) fn pretty<T: Serialize>(value: &T) -> Vec<u8> {
-    write(value, Ascii(PrettyFormatter::with_indent(b"   ")), 512)
+    write(value, AsciiFormatter(PrettyFormatter::with_indent(b"   ")), 512)
 }
 
 pub(super) fn write_pretty<T: Serialize>(out: &mut dyn io::Write, value: &T) -> io::Result<()> {
-    value.serialize(&mut Serializer::with_formatter(out, Ascii(PrettyFormatter::with_indent(b"   "))))?;
+    value.serialize(&mut Serializer::with_formatter(
+        out,
+        AsciiFormatter(PrettyFormatter::with_indent(b"   ")),
+    ))?;
     Ok(())
 }
 
 /// Serializes to a single line with spaces after `,` and `:`.
 pub fn one_line<T: Serialize>(value: &T) -> Vec<u8> {
-    write(value, Ascii(OneLine), 128)
+    write(value, AsciiFormatter(SingleLineFormatter), 128)
 }
 
 /// Returns an empty buffer on error. Only maps with non-string keys can fail, and no reply has one.
@@ -30,9 +33,9 @@ fn write<T: Serialize, F: Formatter>(value: &T, formatter: F, capacity: usize) -
     out
 }
 
-struct OneLine;
+struct SingleLineFormatter;
 
-impl Formatter for OneLine {
+impl Formatter for SingleLineFormatter {
     fn begin_array_value<W: io::Write + ?Sized>(&mut self, out: &mut W, first: bool) -> io::Result<()> {
         if first { Ok(()) } else { out.write_all(b", ") }
     }
@@ -47,9 +50,9 @@ impl Formatter for OneLine {
 }
 
 /// Escapes all characters except printable ASCII, and delegates layout to the inner formatter.
-struct Ascii<F>(F);
+struct AsciiFormatter<F>(F);
 
-impl<F: Formatter> Formatter for Ascii<F> {
+impl<F: Formatter> Formatter for AsciiFormatter<F> {
     fn write_string_fragment<W: io::Write + ?Sized>(&mut self, out: &mut W, text: &str) -> io::Result<()> {
         out.write_all(escape_non_ascii(text).as_bytes())
     }

@@ -49,7 +49,7 @@ impl Page {
     ///
     /// # Errors
     /// If `rp` is not a number.
-    pub fn read_sized(params: &Params) -> Result<Self, Refusal> {
+    pub fn read_or_first_page(params: &Params) -> Result<Self, Refusal> {
         match (Self::read(params)?, params.number("rp")?) {
             (Self::All, Some(size)) if size > 0 => Ok(Self::One { number: 0, size }),
             (page, _) => Ok(page),
@@ -143,9 +143,10 @@ mod tests {
     }
 
     #[test]
-    fn everything_is_sent_without_a_page() {
+    fn all_rows_are_sent_if_no_page_is_requested() {
         assert_eq!(page("rp=2"), Ok(Page::All));
-        let sized = |query: &str| Page::read_sized(&decode(Some(query), BodyKind::None, b"").unwrap());
+        let sized =
+            |query: &str| Page::read_or_first_page(&decode(Some(query), BodyKind::None, b"").unwrap());
         assert_eq!((sized("rp=2"), sized("rp=0")), (Ok(Page::One { number: 0, size: 2 }), Ok(Page::All)));
         let (text, _) = body(&render(Page::All, vec![json!({"a": 1, "b": "x"}), json!({"a": 2})]));
         assert_eq!(
@@ -160,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_are_zero_based_and_16_long_by_default() {
+    fn pages_are_zero_based_and_default_to_16_rows() {
         let rows: Vec<u32> = (0..40).collect();
         let (text, value) = body(&render(page("page=1").unwrap(), rows.clone()));
         assert_eq!(value["result"]["value"], json!((16..32).collect::<Vec<u32>>()));

@@ -175,7 +175,7 @@ impl Attempt {
             }
             AttemptOutcome::Replied | AttemptOutcome::Refused => Write::AuditRow(user),
         };
-        if !self.count(shared, &limit_state.client, write) {
+        if !self.charge_write(shared, &limit_state.client, write) {
             cx.skip_commit();
         }
     }
@@ -185,7 +185,7 @@ impl Attempt {
     }
 
     /// Charges the write to the limit, at most once per request. Returns true if it is within the limit.
-    fn count(&mut self, shared: &SharedState, client: &[LimitKey], write: Write) -> bool {
+    fn charge_write(&mut self, shared: &SharedState, client: &[LimitKey], write: Write) -> bool {
         if let Some((_, is_allowed)) = self.counted.filter(|(counted, _)| *counted == write) {
             return is_allowed;
         }
@@ -193,9 +193,9 @@ impl Attempt {
         let is_allowed =
             matches!(write, Write::Change(_)) || shared.writes.retry_after(client, write).is_none();
         if is_allowed {
-            shared.writes.count(client, write);
+            shared.writes.record_write(client, write);
         } else {
-            shared.metrics.rate_limited(Limit::Audit);
+            shared.metrics.record_limit_exceeded(Limit::Audit);
         }
         self.counted = Some((write, is_allowed));
         is_allowed

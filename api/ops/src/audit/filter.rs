@@ -14,7 +14,7 @@ use super::labels::{actions_matching, reasons_matching};
 use super::patterns;
 use super::search_form::{EventFilter, Search, TimeFilter};
 
-const DAY: u64 = 86_400;
+const SECONDS_PER_DAY: u64 = 86_400;
 
 pub const PARAMS: &[Param] = &[
     optional(
@@ -77,7 +77,7 @@ const READ_ONLY_ACTIONS: [&str; 35] = [
 ];
 
 /// Audit actions for administrator login and logout.
-const SIGN_IN: [&str; 2] = ["admin/login", "admin/logout"];
+const SESSION_ACTIONS: [&str; 2] = ["admin/login", "admin/logout"];
 
 /// Parses the search. `include_reads` is the default for the `looked` parameter.
 pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
@@ -120,17 +120,17 @@ fn filter(search: &Search) -> Filter {
     match search.events {
         EventFilter::All => {}
         EventFilter::Refused => {
-            all.push(succeeded(false));
+            all.push(success_filter(false));
             // Issuing a challenge is not a rejection.
             all.push(Filter::except(globs(Column::ActionDetail, &[&format!("*{CHALLENGE_CREATED}")])));
             all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
         }
         EventFilter::Changes => {
-            all.push(succeeded(true));
+            all.push(success_filter(true));
             all.push(Filter::except(Filter::matching(Column::Administrator, vec![Pattern::exactly("")])));
             all.push(Filter::except(Filter::Any(vec![
                 globs(Column::Action, &READ_ONLY_ACTIONS),
-                globs(Column::Action, &SIGN_IN),
+                globs(Column::Action, &SESSION_ACTIONS),
             ])));
         }
         EventFilter::Logins => {
@@ -141,7 +141,7 @@ fn filter(search: &Search) -> Filter {
     if !search.include_reads {
         // Hide read-only actions, unless they were denied.
         all.push(Filter::except(Filter::All(vec![
-            succeeded(true),
+            success_filter(true),
             globs(Column::Action, &READ_ONLY_ACTIONS),
         ])));
     }
@@ -171,7 +171,7 @@ fn free_text(text: &str) -> Filter {
     Filter::Any(any)
 }
 
-fn succeeded(success: bool) -> Filter {
+fn success_filter(success: bool) -> Filter {
     Filter::matching(Column::Success, vec![Pattern::exactly(if success { "1" } else { "0" })])
 }
 
@@ -180,18 +180,20 @@ fn globs(column: Column, texts: &[impl AsRef<str>]) -> Filter {
 }
 
 fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {
-    let ago = |days: u64| UnixMillis::from_seconds(now.seconds().saturating_sub(days * DAY));
+    let ago = |days: u64| UnixMillis::from_seconds(now.seconds().saturating_sub(days * SECONDS_PER_DAY));
     let unbounded = UnixMillis(u64::MAX);
     let begin = match search.time {
         TimeFilter::Any => UnixMillis(0),
-        TimeFilter::Today => {
-            midnight(zone, UnixMillis::from_seconds(local_seconds(zone, now.seconds()) / DAY * DAY))
-        }
+        TimeFilter::Today => midnight(
+            zone,
+            UnixMillis::from_seconds(local_seconds(zone, now.seconds()) / SECONDS_PER_DAY * SECONDS_PER_DAY),
+        ),
         TimeFilter::Week => ago(7),
         TimeFilter::Month => ago(30),
         TimeFilter::Custom => {
             let first = parse_date(&search.from).map_or(UnixMillis(0), |day| midnight(zone, day));
-            let end = parse_date(&search.to).map_or(unbounded, |day| midnight(zone, day.plus_seconds(DAY)));
+            let end = parse_date(&search.to)
+                .map_or(unbounded, |day| midnight(zone, day.plus_seconds(SECONDS_PER_DAY)));
             return first..end;
         }
     };
@@ -239,7 +241,7 @@ mod tests {
             ("time=days&from=2026-10-25&to=2026-10-25", 1_792_879_200, 1_792_969_200),
             ("time=days&from=2026-12-31&to=2027-01-01", 1_798_671_600, 1_798_844_400),
             ("time=today", 1_792_879_200, u64::MAX / 1000),
-            ("time=7", 1_792_965_600 - 7 * DAY, u64::MAX / 1000),
+            ("time=7", 1_792_965_600 - 7 * SECONDS_PER_DAY, u64::MAX / 1000),
         ] {
             let found = time_range(&search(query).unwrap(), &zone, now);
             assert_eq!((found.start.seconds(), found.end.seconds()), (first, end), "{query}");

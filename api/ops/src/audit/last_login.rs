@@ -10,13 +10,13 @@ use tessera_node::audit::AuditLogRow;
 use super::{patterns, search_failure};
 
 /// Audit actions for logins by username.
-pub const LOGINS: [&str; 5] =
+pub const LOGIN_ACTIONS: [&str; 5] =
     ["validate/radius", "validate/check", "validate/check_s", "validate/samlcheck", "validate/simplecheck"];
 
 /// Finds the user's latest login. The caller must have permission to view the audit log.
 pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<AuditLogRow>, Failure> {
     let exactly = |column, text| Condition { column, any_of: patterns(column, text, Pattern::exactly) };
-    let logins = LOGINS.iter().map(|action| Pattern::exactly(action)).collect();
+    let logins = LOGIN_ACTIONS.iter().map(|action| Pattern::exactly(action)).collect();
     let query = Query {
         conditions: vec![
             exactly(Column::User, login),

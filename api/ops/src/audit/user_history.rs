@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
-use tessera_core::decide::selfservice::account::OpenHistory;
+use tessera_core::decide::selfservice::account::AuthorizeHistoryView;
 use tessera_core::user_input::composed;
 use tessera_node::audit::AuditLogRow;
 
@@ -14,7 +14,7 @@ const ROWS_MAX: u64 = 500;
 
 /// Returns the session user's matching rows and the total across all pages.
 pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<AuditLogRow>, u64), Failure> {
-    let user = call.run_in_session("history", OpenHistory).await?;
+    let user = call.run_in_session("history", AuthorizeHistoryView).await?;
     let exactly = |column, text| Filter::matching(column, patterns(column, text, Pattern::exactly));
     let filter = Filter::All(vec![
         exactly(Column::User, &user.login),

@@ -34,7 +34,7 @@ fn bypass_setting(language: Language, key: &str, effect: &str) -> Description {
     }
 }
 
-pub(crate) fn safe_default(language: Language, setting: SafeDefault) -> Description {
+pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) -> Description {
     let (effect, fix) = match setting {
         SafeDefault::UserserviceFactor => (
             language.say(

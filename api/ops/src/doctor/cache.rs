@@ -47,17 +47,17 @@ impl DoctorCache {
             // On timeout the task keeps running, and a later page load picks up its result.
             let _ = tokio::time::timeout(WAIT_MAX, tokio::spawn(checks.instrument(request_span()))).await;
         }
-        self.last().serious
+        self.lock_last_run().serious
     }
 
     async fn refresh(&self, node: &Node, caller: &Caller) -> Result<Vec<Finding>, Failure> {
         let findings = node.doctor(caller).await?.map_err(Failure::Unaudited)?;
-        self.last().serious = count_serious(&findings);
+        self.lock_last_run().serious = count_serious(&findings);
         Ok(findings)
     }
 
     fn start_if_due(&self, revision: Revision) -> bool {
-        let mut last = self.last();
+        let mut last = self.lock_last_run();
         let is_due = last.started.is_none_or(|(at, seen)| seen != revision || at.elapsed() > CACHE_TTL);
         if is_due {
             last.started = Some((Instant::now(), revision));
@@ -65,7 +65,7 @@ impl DoctorCache {
         is_due
     }
 
-    fn last(&self) -> MutexGuard<'_, LastRun> {
+    fn lock_last_run(&self) -> MutexGuard<'_, LastRun> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

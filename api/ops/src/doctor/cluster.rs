@@ -28,7 +28,7 @@ pub(crate) fn plain_http(language: Language, nodes: &[u64]) -> Description {
     node_finding(nodes, message, fix)
 }
 
-pub(crate) fn certificate(
+pub(crate) fn certificate_finding(
     language: Language,
     certificate: Certificate,
     nodes: &[u64],
@@ -79,7 +79,7 @@ pub(crate) fn certificate(
     node_finding(nodes, message, fix)
 }
 
-pub(crate) fn backup(language: Language, last: Option<UnixMillis>) -> Description {
+pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> Description {
     let message = match last.map(|at| at.format("%F")) {
         Some(date) => say!(
             language,

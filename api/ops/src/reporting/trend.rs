@@ -92,7 +92,7 @@ pub struct Trend {
 
 /// Accumulates a realm's reports.
 #[derive(Default)]
-struct Tally {
+struct TrendBuilder {
     /// The peak and final count of each step that has a report.
     steps: BTreeMap<usize, (u64, u64)>,
     /// The period's peak count.
@@ -102,7 +102,7 @@ struct Tally {
     before: Option<u64>,
 }
 
-impl Tally {
+impl TrendBuilder {
     /// Adds a report. Reports must be added in chronological order.
     fn add(&mut self, period: Steps, at: UnixMillis, count: u64) {
         self.all_time = self.all_time.max(Some(count));
@@ -143,7 +143,7 @@ pub async fn trends(
     period: Steps,
 ) -> Result<Vec<(RealmName, Trend)>, Failure> {
     let (realms, reports) = visible_reports(call, &PERIOD, &[status].into()).await?;
-    let mut tallies: BTreeMap<Box<str>, Tally> = BTreeMap::new();
+    let mut tallies: BTreeMap<Box<str>, TrendBuilder> = BTreeMap::new();
     let accumulate = |_, report: ReportRowV1| {
         tallies.entry(report.realm).or_default().add(period, report.at, report.count);
     };
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn steps_grow_with_the_period() {
+    fn longer_periods_use_longer_steps() {
         for (length, days, count) in [
             (1, 1, 1),
             (31, 1, 31),
@@ -189,7 +189,7 @@ mod tests {
     }
 
     fn trend_of(period: Steps, reports: &[(u64, u64)]) -> Trend {
-        let mut tally = Tally::default();
+        let mut tally = TrendBuilder::default();
         for (day, count) in reports {
             tally.add(period, day_of(*day), *count);
         }
@@ -198,7 +198,7 @@ mod tests {
 
     /// The count is 10 before the period, 11 and then 9 on its second day, and 12 afterwards.
     #[test]
-    fn days_without_a_change_keep_the_last_number() {
+    fn days_without_reports_repeat_the_previous_count() {
         let period = Steps::new(day_of(10), day_of(14));
         let trend = trend_of(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
         assert_eq!(trend.steps, [Some(10), Some(11), Some(9), Some(9)]);

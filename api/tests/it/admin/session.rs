@@ -124,7 +124,7 @@ async fn session_is_renewed_near_expiry() {
 
 /// Every request renews the session. Logging out with the old or the renewed cookie invalidates both.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_logout_ends_every_renewal_of_the_session() {
+async fn logout_invalidates_old_and_renewed_cookies() {
     let server = Server::with(always_renew()).await;
     for ends_the_copy in [true, false] {
         let first = server.admin().await;
@@ -277,7 +277,7 @@ impl Browser {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn two_clusters_on_one_host_name_do_not_end_each_others_sessions() {
+async fn clusters_on_the_same_host_keep_separate_sessions() {
     let (one, other) = (Server::start().await, Server::start().await);
     let mut browser = Browser::default();
     let form = "username=admin&password=correct+horse";

@@ -34,7 +34,7 @@ fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportVerifyError> {
 }
 
 /// Verifies a signature with `openssl pkeyutl`.
-fn openssl(dir: &Path, pem: &str, seal: &SealV1) -> bool {
+fn verify_with_openssl(dir: &Path, pem: &str, seal: &SealV1) -> bool {
     let path = |name: &str| dir.join(name).to_str().unwrap().to_owned();
     std::fs::write(path("key.pem"), pem).unwrap();
     std::fs::write(path("message"), SealV1::message(seal.at, seal.number, &seal.hash)).unwrap();
@@ -56,8 +56,8 @@ async fn openssl_verifies_the_signature_of_an_export() {
     let lines = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     let seal = lines.rev().find_map(|line| serde_json::from_value(line["row"]["Seal"].clone()).ok());
     let seal: SealV1 = seal.unwrap();
-    assert!(openssl(server.dir.path(), &pem, &seal), "openssl rejected the signature");
-    assert!(!openssl(server.dir.path(), &pem, &SealV1 { number: seal.number + 1, ..seal }));
+    assert!(verify_with_openssl(server.dir.path(), &pem, &seal), "openssl rejected the signature");
+    assert!(!verify_with_openssl(server.dir.path(), &pem, &SealV1 { number: seal.number + 1, ..seal }));
 }
 
 pub(super) async fn an_export_is_chained_and_signed(server: &Server) {

@@ -6,7 +6,7 @@ use tessera_core::audit::HistoryRow;
 use crate::server::Server;
 
 /// Path prefixes of audited endpoints.
-const AUDITED: [&str; 13] = [
+const AUDITED_PREFIXES: [&str; 13] = [
     "/validate/",
     "/admin/",
     "/admins/",
@@ -53,8 +53,8 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
                     _ => None,
                 })
                 .collect();
-            let audited =
-                AUDITED.iter().any(|prefix| path.starts_with(prefix)) && path != "/userservice/pre_context";
+            let audited = AUDITED_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
+                && path != "/userservice/pre_context";
             let right = match rows.as_slice() {
                 [] => !audited,
                 [(action, success)] => *action == url[1..] && (audited || *success == Value::Bool(false)),

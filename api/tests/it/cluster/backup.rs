@@ -19,7 +19,7 @@ async fn backup_requires_an_administrator() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_is_a_stream_and_is_audited() {
+async fn backup_is_streamed_and_audited() {
     let server = Server::start().await;
     let admin = server.admin().await;
     admin.enroll("H1", "pin=1234").await;

@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::server::Server;
 
 /// Returns a subscription file; its signature is not verified as long as no public key is configured.
-fn file(entries: &str) -> String {
+fn subscription_file(entries: &str) -> String {
     let lines = format!(
         "comment=a\nissuer=b\nlicensee=c\nlicense-number=1\naddress=d\ncontact-name=e\ncontact-email=f\n\
          contact-phone=g\nversion=2\n{entries}"
@@ -26,7 +26,10 @@ pub(crate) async fn support(server: &Server) {
     assert_eq!(admin.get("/system/getSupportInfo").await.value(), json!({}));
     assert_eq!(admin.get("/system/isSupportValid").await.value(), true);
     assert_eq!(
-        admin.post("/system/setSupport", &form(&file("token-num=0\nexpire=never"))).await.value(),
+        admin
+            .post("/system/setSupport", &form(&subscription_file("token-num=0\nexpire=never")))
+            .await
+            .value(),
         true
     );
     let info = admin.get("/system/getSupportInfo").await.value();
@@ -37,7 +40,7 @@ pub(crate) async fn support(server: &Server) {
     let exceeded = admin.get("/system/isSupportValid").await;
     assert_eq!(exceeded.value(), false);
     assert!(exceeded.json()["detail"]["reason"].as_str().unwrap().contains("3 active tokens"));
-    for text in ["", "nonsense", &file("expire=2020-01-01")] {
+    for text in ["", "nonsense", &subscription_file("expire=2020-01-01")] {
         assert_eq!(admin.post("/system/setSupport", &form(text)).await.error().0, -311, "{text}");
     }
     let xml = admin.post("/system/setSupport", "format=xml").await;

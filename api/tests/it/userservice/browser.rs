@@ -100,7 +100,7 @@ impl<'a> Browser<'a> {
     }
 
     /// Returns true if `/validate/check` accepts `pass` for alice.
-    pub(super) async fn logs_in(&self, pass: &str) -> bool {
+    pub(super) async fn can_log_in(&self, pass: &str) -> bool {
         self.node().post("/validate/check", &format!("user=alice&pass={pass}")).await.value() == true
     }
 }

@@ -25,7 +25,7 @@ pub(super) async fn each_change_needs_permission_and_ownership(browser: &Browser
         .post("/admin/init", "type=motp&serial=APP&user=alice&otpkey=0123456789abcdef&otppin=1111&pin=x")
         .await
         .value();
-    assert!(!browser.logs_in("000000").await);
+    assert!(!browser.can_log_in("000000").await);
     browser.sign_in().await;
     let others = browser.token("BOBS").await;
     let changes = [
@@ -67,7 +67,7 @@ pub(super) async fn each_change_needs_permission_and_ownership(browser: &Browser
         assert_eq!(browser.token(serial).await[field], after, "{call}");
         match call {
             "resync" => assert_eq!(post(serial).await.value(), json!({ "resync Token": false })),
-            "setpin" => assert!(browser.logs_in(&format!("4711{}", OTPS[3])).await),
+            "setpin" => assert!(browser.can_log_in(&format!("4711{}", OTPS[3])).await),
             _ => {}
         }
     }
@@ -102,7 +102,7 @@ pub(super) async fn users_can_claim_unassigned_tokens(browser: &Browser<'_>) {
     );
     assert_eq!(assign("STOCK").await.value(), json!({ "assign token": true }));
     assert_eq!(browser.token("STOCK").await["LinOtp.TokenDesc"], "Mine");
-    assert!(browser.logs_in(&format!("4711{}", OTPS[0])).await, "the lookup must not consume an OTP");
+    assert!(browser.can_log_in(&format!("4711{}", OTPS[0])).await, "the lookup must not consume an OTP");
 }
 
 pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>) {

@@ -72,7 +72,7 @@ pub(super) async fn pin_and_limit_errors_have_linotp_codes(browser: &Browser<'_>
     browser.policy("enrollment", "maxtoken=1, otp_pin_random=8").await;
     let concurrent = futures::future::join_all([(); 3].map(|()| enroll("1234"))).await;
     assert_eq!(concurrent.iter().filter(|answer| answer.json()["result"]["status"] == true).count(), 1);
-    assert!(browser.logs_in(&format!("1234{}", OTPS[0])).await);
+    assert!(browser.can_log_in(&format!("1234{}", OTPS[0])).await);
     for (limit, code) in [("maxtoken=1", 411), ("maxtokenHMAC=1", 412), ("tokencount=1", 413)] {
         browser.policy("enrollment", limit).await;
         assert_eq!(enroll("1234").await.error().0, code);

@@ -61,7 +61,7 @@ pub(super) async fn login_starts_a_session_and_logout_ends_it(browser: &Browser<
     assert_eq!(browser.session(), "", "a stale cookie is cleared");
 }
 
-pub(super) async fn the_second_factor_takes_three_steps_or_one(browser: &Browser<'_>) {
+pub(super) async fn mfa_login_works_in_one_or_three_requests(browser: &Browser<'_>) {
     browser.policy("authorization", "detail_on_success, detail_on_fail").await;
     browser.allow("mfa_login").await;
     assert_eq!(browser.sign_in().await.value_and_detail().1["tokenList"], json!([]));
@@ -111,7 +111,7 @@ pub(super) async fn the_second_factor_takes_three_steps_or_one(browser: &Browser
     }
 }
 
-pub(super) async fn older_portals_send_everything_at_once(browser: &Browser<'_>) {
+pub(super) async fn legacy_auth_takes_all_credentials_in_one_request(browser: &Browser<'_>) {
     let auth = async |otp: &str| {
         let password = format!("{}:{}", BASE32.encode(otp.as_bytes()), BASE32.encode(PASSWORD.as_bytes()));
         browser.post_raw("auth", json!({ "login": "alice", "password": password })).await.is_accepted()

@@ -84,7 +84,7 @@ async fn latin1_logins_are_decoded() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn constant_answers() {
+async fn ok_and_fail_endpoints_return_fixed_replies() {
     let server = Server::start().await;
     assert_eq!(server.get("/validate/ok").await.value(), true);
     assert_eq!(server.post("/validate/fail", "").await.value(), false);

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::server::{SEED, Server};
 
-async fn ocra(server: &Server) {
+async fn enroll_ocra_token(server: &Server) {
     let admin = server.admin_with_realm().await;
     let form = format!(
         "type=ocra2&serial=O1&otpkey={SEED}&ocrasuite=OCRA-1:HOTP-SHA1-6:QN08&user=alice&pin=pin&description=blue"
@@ -16,7 +16,7 @@ async fn ocra(server: &Server) {
 #[tokio::test(flavor = "multi_thread")]
 async fn challenge_is_issued_answered_and_polled() {
     let server = Server::start().await;
-    ocra(&server).await;
+    enroll_ocra_token(&server).await;
     let issued = server.post("/validate/check", "user=alice&pass=pin&data=11111111").await;
     assert_eq!(issued.value(), false);
     let detail = issued.json()["detail"].clone();
@@ -87,7 +87,7 @@ async fn unknown_transactions_and_missing_parameters() {
 #[tokio::test(flavor = "multi_thread")]
 async fn challenge_by_serial_without_pin() {
     let server = Server::start().await;
-    ocra(&server).await;
+    enroll_ocra_token(&server).await;
     let issued = server.post("/validate/check_s", "serial=O1&data=22222222").await;
     assert_eq!((issued.value(), &issued.json()["detail"]["challenge"]), (json!(false), &json!("22222222")));
     let transaction = issued.json()["detail"]["transactionid"].as_str().unwrap().to_owned();
@@ -126,7 +126,7 @@ async fn rollout_returns_secret_then_nonce() {
 #[tokio::test(flavor = "multi_thread")]
 async fn response_must_come_from_the_same_calling_station() {
     let server = Server::start().await;
-    ocra(&server).await;
+    enroll_ocra_token(&server).await;
     let issued = server
         .post("/validate/check", "user=alice&pass=pin&data=11111111&calling_station_id=laptop")
         .await

@@ -20,7 +20,7 @@ fn ldap_form(port: u16) -> String {
 
 /// Creates an SQL resolver on this port, and a realm with it and `others`. New resolvers must be reachable, so this
 /// starts with a working one and changes it field by field.
-async fn set_dead_database(admin: &Admin<'_>, port: u16, realm: &str, others: &str) {
+async fn create_unresponsive_sql_resolver(admin: &Admin<'_>, port: u16, realm: &str, others: &str) {
     let form = "name=deadsql&type=sqlresolver&Driver=sqlite&Database=/proc/version&Password=&Table=users&\
                 Map=%7B%22userid%22:%22id%22,%22username%22:%22login%22%7D";
     assert_eq!(admin.post("/system/setResolver", form).await.value(), true);
@@ -55,7 +55,7 @@ async fn dead_resolver_does_not_block_other_logins() {
         assert_eq!(admin.post("/system/setRealm", &form).await.value(), true);
     }
     let database = TcpListener::bind("127.0.0.1:0").unwrap();
-    set_dead_database(&admin, database.local_addr().unwrap().port(), "slowsql", "").await;
+    create_unresponsive_sql_resolver(&admin, database.local_addr().unwrap().port(), "slowsql", "").await;
     // The token is added to the realms that its owner belongs to at enrollment.
     admin.enroll("T1", "user=alice&pin=1234").await;
 
@@ -111,7 +111,7 @@ async fn login_succeeds_when_several_resolvers_fail() {
     admin.enroll("T1", "user=alice&realm=all&pin=1234").await;
     let directory = "useridresolver.LDAPIdResolver.IdResolver";
     let others = format!(",{directory}.dead,{directory}.gone,{files}");
-    set_dead_database(&admin, database, "all", &others).await;
+    create_unresponsive_sql_resolver(&admin, database, "all", &others).await;
     let login = format!("user=alice&realm=all&pass=1234{}", OTPS[0]);
     let (clock, began) = (StoppedClock::new(), tokio::time::Instant::now());
     let (answer, _connections) = tokio::join!(server.post("/validate/check", &login), async {

@@ -29,7 +29,7 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     let conjunction =
         if rule.requires_all { viewer.say(" and ", " und ") } else { viewer.say(" or ", " oder ") };
     let groups = rule.groups.chars().map(name).collect::<Vec<_>>().join(conjunction);
-    let contents = match rule.forbids_others {
+    let contents = match rule.forbids_other_classes {
         _ if groups.is_empty() => String::new(),
         true => say!(
             language,

@@ -34,12 +34,12 @@ impl Hotp {
     /// Computes the six-digit OTP for a counter, as a string.
     #[cfg(test)]
     pub(crate) fn otp(&self, counter: u64) -> String {
-        digits(self.number(counter))
+        format_otp(self.number(counter))
     }
 }
 
 /// Formats an OTP with leading zeros.
-pub(crate) fn digits(number: u32) -> String {
+pub(crate) fn format_otp(number: u32) -> String {
     format!("{:06}", number % MODULUS)
 }
 
@@ -62,6 +62,6 @@ mod tests {
 
     #[test]
     fn leading_zeros_are_kept() {
-        assert_eq!(digits(42), "000042");
+        assert_eq!(format_otp(42), "000042");
     }
 }

@@ -21,8 +21,8 @@ use crate::plan::Outcome;
 use crate::verdict;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-const REPLY_BYTES_MAX: usize = 1024 * 1024;
-const FORM: &str = "application/x-www-form-urlencoded";
+const MAX_REPLY_BYTES: usize = 1024 * 1024;
+const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 
 /// A node's address and TLS settings.
 pub(crate) struct Target {
@@ -88,7 +88,7 @@ impl Connection {
         let Some(sender) = self.ready(target).await else { return Outcome::Unsent };
         let request = Request::post(target.path.as_str())
             .header(HOST, target.authority.as_str())
-            .header(CONTENT_TYPE, FORM)
+            .header(CONTENT_TYPE, FORM_CONTENT_TYPE)
             .body(Full::new(Bytes::from(body)));
         let Ok(request) = request else { return Outcome::Unsent };
         let outcome = timeout(limit, exchange(sender, request)).await.unwrap_or(None);
@@ -115,6 +115,6 @@ impl Connection {
 async fn exchange(sender: &mut SendRequest<Full<Bytes>>, request: Request<Full<Bytes>>) -> Option<Outcome> {
     let response = sender.send_request(request).await.ok()?;
     let status = response.status();
-    let body = Limited::new(response.into_body(), REPLY_BYTES_MAX).collect().await.ok()?.to_bytes();
+    let body = Limited::new(response.into_body(), MAX_REPLY_BYTES).collect().await.ok()?.to_bytes();
     Some(if status == StatusCode::OK { Outcome::Verdict(verdict::parse(&body)) } else { Outcome::Unknown })
 }

@@ -6,7 +6,7 @@
 //! never count as unexpected verdicts.
 
 use crate::args::Mode;
-use crate::hotp::{Hotp, digits};
+use crate::hotp::{Hotp, format_otp};
 use crate::verdict::Verdict;
 
 /// The client-side state of one enrolled token.
@@ -126,7 +126,7 @@ impl Plan {
                 (RequestKind::Fresh, token.hotp.number(token.next_counter))
             }
         };
-        Some(Step { kind, token: index, otp: digits(number) })
+        Some(Step { kind, token: index, otp: format_otp(number) })
     }
 
     fn next_kind(&mut self) -> RequestKind {
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn fresh_otps_follow_the_counter_whatever_the_verdict() {
+    fn counter_advances_regardless_of_verdict() {
         let mut plan = plan(Mode::Fresh);
         check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, StatsBucket::Good);
         check(&mut plan, RequestKind::Fresh, "287082", REFUSED, StatsBucket::Unexpected);
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn an_otp_that_was_not_sent_is_sent_again_and_must_be_accepted() {
+    fn unsent_otp_is_retried_and_must_be_accepted() {
         let mut plan = plan(Mode::Fresh);
         check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unsent, StatsBucket::Error);
         check(&mut plan, RequestKind::Fresh, "755224", REFUSED, StatsBucket::Unexpected);
@@ -309,14 +309,14 @@ mod tests {
 
     /// Covers a randomly chosen "wrong" OTP that happens to be valid: 755224 is the OTP for counter 0.
     #[test]
-    fn a_random_otp_inside_the_window_is_not_sent_as_wrong() {
+    fn wrong_otp_skips_accidentally_valid_values() {
         let mut token = BenchToken::new("alice".to_owned(), Hotp::new(b"12345678901234567890").unwrap());
         assert_eq!(token.wrong_otp(755_224, 32), 755_225);
         assert_eq!(token.wrong_otp(123, 32), 123);
     }
 
     #[test]
-    fn mixed_sends_all_kinds() {
+    fn mixed_mode_sends_fresh_wrong_and_replayed_otps() {
         let mut plan = plan(Mode::Mixed);
         let mut kinds = Vec::new();
         for _ in 0..100 {

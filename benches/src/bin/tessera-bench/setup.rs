@@ -171,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_user_file_has_the_fields_of_a_passwd_file() {
+    fn user_file_is_in_passwd_format() {
         let lines = passwd_lines(2);
         let fields: Vec<&str> = lines.lines().nth(1).unwrap().split(':').collect();
         assert_eq!(fields[..4], ["bench000001", "*", "100001", "100001"]);

@@ -52,7 +52,7 @@ impl Stats {
         })
     }
 
-    pub(crate) fn add_good(&mut self, node: usize, latency: Duration) {
+    pub(crate) fn record_expected_verdict(&mut self, node: usize, latency: Duration) {
         self.good = self.good.saturating_add(1);
         self.latency.saturating_record(microseconds(latency).max(1));
         if let Some(counts) = self.nodes.get_mut(node) {
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_gap_may_be_at_the_start_between_or_at_the_end() {
+    fn finds_longest_gap_at_start_middle_or_end() {
         for (successes, expected) in [
             (vec![], 1000),
             (vec![600, 700], 600),
@@ -152,7 +152,8 @@ mod tests {
     fn quantiles_cover_all_clients() {
         let (mut odd, mut even) = (Stats::new(2).unwrap(), Stats::new(2).unwrap());
         for latency in 1..=1000 {
-            if latency % 2 == 0 { &mut even } else { &mut odd }.add_good(latency % 2, ms(latency as u64));
+            if latency % 2 == 0 { &mut even } else { &mut odd }
+                .record_expected_verdict(latency % 2, ms(latency as u64));
         }
         odd.merge(&even).unwrap();
         assert_eq!(odd.good, 1000);
@@ -164,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn samples_are_bounded_but_all_are_counted() {
+    fn unexpected_verdicts_are_counted_beyond_the_sample_limit() {
         let (mut total, mut one) = (Stats::new(1).unwrap(), Stats::new(1).unwrap());
         for n in 0..9 {
             one.add_unexpected(|| n.to_string());

@@ -83,7 +83,7 @@ impl Worker {
             let node = self.target_node(&step);
             let outcome = self.send(node, &step).await;
             self.record(&mut stats, schedule, (node, since), &step, outcome);
-            self.choose_next(outcome);
+            self.choose_next_node(outcome);
             if !matches!(outcome, Outcome::Verdict(_)) {
                 sleep(ERROR_BACKOFF).await;
             }
@@ -118,7 +118,7 @@ impl Worker {
         }
     }
 
-    fn choose_next(&mut self, outcome: Outcome) {
+    fn choose_next_node(&mut self, outcome: Outcome) {
         let switch_node = match self.spread {
             NodeSelection::Request => true,
             NodeSelection::Client => !matches!(outcome, Outcome::Verdict(_)),
@@ -144,7 +144,9 @@ impl Worker {
             self.gap.record_success(now.saturating_duration_since(schedule.start));
         }
         match count {
-            StatsBucket::Good if measured => stats.add_good(node, now.saturating_duration_since(since)),
+            StatsBucket::Good if measured => {
+                stats.record_expected_verdict(node, now.saturating_duration_since(since))
+            }
             StatsBucket::Good if now > schedule.end => stats.late = stats.late.saturating_add(1),
             StatsBucket::Settled if measured => stats.settled = stats.settled.saturating_add(1),
             StatsBucket::Error if measured => stats.add_error(node),

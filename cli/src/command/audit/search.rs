@@ -152,7 +152,7 @@ impl Search {
         };
         let found = client.audit_log(&query).await?;
         if format == Format::Json {
-            let records: Vec<Value> = found.page_records.iter().map(with_reason).collect();
+            let records: Vec<Value> = found.page_records.iter().map(to_json_with_reason).collect();
             return output::json(&json!({ "totalRecords": found.total_records, "pageRecords": records }));
         }
         let rows = found.page_records.iter().map(row);
@@ -174,7 +174,7 @@ impl Search {
 }
 
 /// Converts a row to JSON and, for a failed login, adds the same reason code that the server would report.
-fn with_reason(record: &AuditRecord) -> Value {
+fn to_json_with_reason(record: &AuditRecord) -> Value {
     let mut value = json!(record);
     let reason = FailureReason::from_detail(&record.action_detail).filter(|_| !record.success);
     if let (Some(object), Some(reason)) = (value.as_object_mut(), reason) {

@@ -42,7 +42,7 @@ const NONCE_BYTES_MAX: u64 = 64;
 const PLACEHOLDER_PEER: &str = "the-former-cluster.invalid:7580";
 
 /// Returns the error message for a marker whose cluster is unreachable, with recovery instructions.
-pub(super) fn explain(marker: Option<&str>) -> String {
+pub(super) fn recovery_message(marker: Option<&str>) -> String {
     let name = marker.unwrap_or("that marks the cluster");
     format!(
         "a cluster already exists but none of its members is reachable; refusing to bootstrap a second \
@@ -112,12 +112,12 @@ impl Marker {
     /// Returns the reason if a cluster may already exist.
     pub(super) async fn claim(&mut self) -> Result<(), String> {
         if self.foreign_seen_at.is_some_and(|seen| seen.elapsed() < RECHECK_INTERVAL) {
-            return Err(explain(Some(&self.name)));
+            return Err(recovery_message(Some(&self.name)));
         }
         let started = *self.first_attempt.get_or_insert_with(Instant::now);
         let nonce = self.own_nonce().map_err(|error| exit::explain(&error))?;
         if self.known_founder.as_ref().is_some_and(|founder| *founder != nonce) {
-            return Err(explain(Some(&self.name)));
+            return Err(recovery_message(Some(&self.name)));
         }
         let created = self.create(FOUNDER_KEY, &nonce).await;
         if created == Ok(true) {
@@ -136,11 +136,11 @@ impl Marker {
             (_, Ok(Some(marker))) if text_at(&marker, "/data/founder") == Some(&nonce) => return Ok(()),
             (_, Ok(Some(_))) | (Ok(_), Err(ApiError::Permanent(_))) => {
                 self.foreign_seen_at = Some(Instant::now());
-                return Err(explain(Some(&self.name)));
+                return Err(recovery_message(Some(&self.name)));
             }
             (Ok(_), Ok(None)) => return Err(format!("the ConfigMap {} has just been deleted", self.name)),
             (Ok(_), Err(ApiError::Transient(problem))) => return Err(problem),
-            (Err(_), _) if self.exists => return Err(explain(Some(&self.name))),
+            (Err(_), _) if self.exists => return Err(recovery_message(Some(&self.name))),
             (Err(ApiError::Permanent(problem)), Ok(None) | Err(ApiError::Permanent(_))) => problem,
             // The API server may recover.
             (Err(ApiError::Permanent(problem) | ApiError::Transient(problem)), _)
@@ -453,7 +453,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_founder_variable_applies_without_the_api() {
+    async fn a_marker_in_the_environment_is_honored_without_api_access() {
         let volume = tempfile::tempdir().unwrap();
         let nonce = volume.path().join("number");
         for (founder, may_bootstrap) in [("7c9e6679-7425-40de-944b-e07fc1f90ae7", false), ("own", true)] {

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn an_alarm_names_both_sides() {
+    fn a_divergence_alarm_lists_the_disagreeing_nodes() {
         let node = NodeStatus { id: "3".to_owned(), diverged_from: vec![1, 2], ..NodeStatus::default() };
         assert_eq!(
             alarms(&[node, NodeStatus::default()]),

@@ -126,7 +126,7 @@ mod tests {
     use crate::command::Cli;
 
     #[test]
-    fn the_command_to_copy_is_complete() {
+    fn the_printed_join_command_is_complete() {
         let text = next_steps(4).replace("CLUSTER_ID", "7c9e6679-7425-40de-944b-e07fc1f90ae7");
         let command = text.lines().find_map(|line| line.strip_prefix("  ")).unwrap();
         if let Err(error) = Cli::try_parse_from(command.split(' ')) {

@@ -166,8 +166,10 @@ impl Provision {
                     Err(cause) => reason = format!("{cause}; {reason}"),
                 }
             } else if bootstrap_marker::is_from_marker(&config.cluster.join) {
-                reason =
-                    format!("{}; {reason}", bootstrap_marker::explain(mark.as_deref().map(Marker::name)));
+                reason = format!(
+                    "{}; {reason}",
+                    bootstrap_marker::recovery_message(mark.as_deref().map(Marker::name))
+                );
             }
             if reason != last_message {
                 output::note(&format!("waiting for the cluster: {reason}"));

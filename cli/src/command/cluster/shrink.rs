@@ -50,7 +50,7 @@ impl Shrink {
             found => found?,
         };
         let mut removed = Vec::new();
-        let surplus = surplus(&status, &self.keep)?;
+        let surplus = members_to_remove(&status, &self.keep)?;
         if !surplus.is_empty() {
             let ids: Vec<&str> = surplus.iter().map(|node| node.id.as_str()).collect();
             self.confirmation.confirm(&format!("Permanently remove these nodes: {}?", ids.join(", ")))?;
@@ -140,7 +140,7 @@ fn print_unchanged(connection: &Connection, message: &str) -> anyhow::Result<()>
 }
 
 /// Returns the members to remove, unreachable ones first, which makes it easier to keep quorum.
-fn surplus(status: &ClusterStatus, keep: &[String]) -> anyhow::Result<Vec<NodeStatus>> {
+fn members_to_remove(status: &ClusterStatus, keep: &[String]) -> anyhow::Result<Vec<NodeStatus>> {
     let (kept, mut others): (Vec<_>, Vec<_>) =
         status.nodes.iter().cloned().partition(|node| keep.contains(&node.raft_addr));
     let voting = kept.iter().filter(|node| node.voter && node.reachable).count();
@@ -177,16 +177,19 @@ mod tests {
     #[test]
     fn unreachable_nodes_are_removed_first_then_the_newest() {
         let status = cluster(&[("1", true), ("2", true), ("3", false), ("10", true), ("9", true)]);
-        let to_remove = surplus(&status, &keep(&["1", "2"])).unwrap();
+        let to_remove = members_to_remove(&status, &keep(&["1", "2"])).unwrap();
         assert_eq!(to_remove.iter().map(|node| node.id.as_str()).collect::<Vec<_>>(), ["3", "10", "9"]);
-        assert!(surplus(&status, &keep(&["1", "2", "3", "9", "10", "11"])).unwrap().is_empty());
+        assert!(members_to_remove(&status, &keep(&["1", "2", "3", "9", "10", "11"])).unwrap().is_empty());
     }
 
     #[test]
     fn shrinking_below_quorum_is_rejected() {
         let status = cluster(&[("1", true), ("2", false), ("3", true)]);
-        assert!(surplus(&status, &keep(&["1", "2"])).is_err());
-        assert!(surplus(&status, &keep(&["7"])).is_err(), "a mistyped address must not remove everything");
-        assert!(surplus(&status, &keep(&["1", "3"])).is_ok());
+        assert!(members_to_remove(&status, &keep(&["1", "2"])).is_err());
+        assert!(
+            members_to_remove(&status, &keep(&["7"])).is_err(),
+            "a mistyped address must not remove everything"
+        );
+        assert!(members_to_remove(&status, &keep(&["1", "3"])).is_ok());
     }
 }

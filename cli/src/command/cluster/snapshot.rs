@@ -33,7 +33,7 @@ impl Snapshot {
         let targets: BTreeMap<String, i64> = requests
             .iter()
             .filter(|requests| requests.problem.is_none())
-            .map(|requests| (requests.node.to_string(), applied(&before, requests.node)))
+            .map(|requests| (requests.node.to_string(), applied_index(&before, requests.node)))
             .collect();
         let limit = Duration::from_secs(self.wait);
         let finished = progress::wait("the snapshot", limit, async || {
@@ -66,7 +66,7 @@ impl Snapshot {
     }
 }
 
-fn applied(status: &ClusterStatus, node: u64) -> i64 {
+fn applied_index(status: &ClusterStatus, node: u64) -> i64 {
     let id = node.to_string();
     status.nodes.iter().find(|member| member.id == id).and_then(|member| member.applied).unwrap_or_default()
 }

@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_share_the_processors_and_each_has_a_thread() {
+    fn processors_are_split_with_at_least_one_thread_per_node() {
         let shares =
             [(2, 1), (2, 3), (8, 3), (1, 5)].map(|(processors, nodes)| threads_per_node(processors, nodes));
         assert_eq!(shares, [2, 1, 3, 1]);

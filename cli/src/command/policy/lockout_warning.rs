@@ -13,10 +13,10 @@ pub(super) async fn warning(client: &Client, policy: &Policy) -> Option<String> 
     // Write access to policies implies read access. If listing fails anyway, skip the warning.
     let existing = client.list_policies(&PolicyFilter::default()).await.ok()?;
     let login = client.session().map(|session| session.user);
-    text(policy, &existing, login.as_deref().unwrap_or("LOGIN"))
+    warning_text(policy, &existing, login.as_deref().unwrap_or("LOGIN"))
 }
 
-fn text(policy: &Policy, existing: &[Policy], login: &str) -> Option<String> {
+fn warning_text(policy: &Policy, existing: &[Policy], login: &str) -> Option<String> {
     let Policy { scope, action, realm, user, client, time, .. } = policy;
     let is_admin_scope = |scope: &str| UNRESTRICTED_BY_DEFAULT.iter().any(|open| open.name() == scope);
     let keeps_full_access = [action, realm, client].iter().all(|field| field.trim() == "*")
@@ -74,17 +74,18 @@ mod tests {
             (Policy { active: false, ..helpdesk.clone() }, vec![]),
             (helpdesk.clone(), vec![policy("admin", "*", "*", "admin")]),
         ] {
-            assert_eq!(text(&new, &existing, "admin"), None, "{new:?}");
+            assert_eq!(warning_text(&new, &existing, "admin"), None, "{new:?}");
         }
         for new in [helpdesk, policy("admin", "*", "office", "*"), policy("admin", "*", "*", "eve, !admin")] {
-            assert!(text(&new, &[], "admin").is_some(), "{new:?}");
+            assert!(warning_text(&new, &[], "admin").is_some(), "{new:?}");
         }
     }
 
     #[test]
     fn the_warning_has_a_command_for_each_restricted_scope() {
         let commands = |existing: &[Policy]| -> Vec<String> {
-            let text = text(&policy("reporting.access", "show", "*", "eve"), existing, "admin").unwrap();
+            let text =
+                warning_text(&policy("reporting.access", "show", "*", "eve"), existing, "admin").unwrap();
             text.lines().skip(1).map(str::to_owned).collect()
         };
         let own =

@@ -111,7 +111,7 @@ struct Progress {
     done: u64,
     rows: Vec<ImportRow>,
     /// A preview of the first few parsed tokens. Only set in a dry run.
-    first: Vec<PreviewedToken>,
+    preview: Vec<PreviewedToken>,
     stop_reason: Option<String>,
     is_retryable: bool,
 }
@@ -130,7 +130,7 @@ impl Progress {
                 self.done = self.done.saturating_add(u64::try_from(rows.len()).unwrap_or(u64::MAX));
                 self.rows.extend(rows);
             }
-            ImportLine::First(first) => self.first = first,
+            ImportLine::First(first) => self.preview = first,
             ImportLine::Done { error } => self.stop_reason = error,
             ImportLine::Retryable => self.is_retryable = true,
             // `ImportLine` is non-exhaustive; ignore unknown variants.
@@ -234,17 +234,17 @@ impl Import {
             if let Some(fields) = value.as_object_mut() {
                 fields.extend(counts.map(|(outcome, count)| (outcome.to_owned(), count.into())));
                 if self.dry_run {
-                    fields.insert("first".to_owned(), progress.first.iter().map(token_json).collect());
+                    fields.insert("first".to_owned(), progress.preview.iter().map(token_json).collect());
                 }
             }
             return output::json(&value);
         }
-        if !progress.first.is_empty() {
-            let has_owners = progress.first.iter().any(|token| !token.user.is_empty() || token.has_pin);
+        if !progress.preview.is_empty() {
+            let has_owners = progress.preview.iter().any(|token| !token.user.is_empty() || token.has_pin);
             let head = &["LINE", "SERIAL", "TYPE", "OTP", "USER", "PIN"];
             let columns = if has_owners { head.len() } else { 4 };
             let rows =
-                progress.first.iter().map(|token| token_cells(token).into_iter().take(columns).collect());
+                progress.preview.iter().map(|token| token_cells(token).into_iter().take(columns).collect());
             output::table(head.get(..columns).unwrap_or(head), rows);
             output::line("");
         }

@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn only_exact_selections_skip_the_listing() {
+    fn tokens_are_listed_first_unless_the_selection_is_exact() {
         let is_exact = |selection: Selection| !selection.needs_listing(Change::Disable);
         assert!(is_exact(selection(Some("A"), None)) && is_exact(selection(None, Some("alice"))));
         assert!(!is_exact(selection(Some("A*"), None)) && !is_exact(selection(None, Some("a*"))));

@@ -196,18 +196,19 @@ fn humanize(value: &Value) -> String {
     let text = plain(value);
     match serde_json::from_str::<Map<String, Value>>(&text) {
         Ok(fields) => {
-            let format_value =
-                |value: Value| value.as_str().map(|text| Value::from(time_or_text(text))).unwrap_or(value);
+            let format_value = |value: Value| {
+                value.as_str().map(|text| Value::from(format_if_timestamp(text))).unwrap_or(value)
+            };
             let fields: Map<String, Value> =
                 fields.into_iter().map(|(name, value)| (name, format_value(value))).collect();
             Value::from(fields).to_string()
         }
-        Err(_) => time_or_text(&text),
+        Err(_) => format_if_timestamp(&text),
     }
 }
 
 /// Normalises `text` if it is a timestamp. A bare date is left alone, since it may be a description.
-fn time_or_text(text: &str) -> String {
+fn format_if_timestamp(text: &str) -> String {
     let is_time = text.contains(':') && Timestamp::parse(text).is_ok();
     if is_time { format_minutes(text) } else { text.to_owned() }
 }

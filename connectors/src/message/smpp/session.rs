@@ -45,13 +45,13 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 const ATTEMPT_TIME_MIN: Duration = Duration::from_secs(1);
 
 /// Maximum number of messages in flight. SMSCs allow ten or more.
-const WINDOW: usize = 10;
+const IN_FLIGHT_MAX: usize = 10;
 /// Idle time after which a session is closed. Shorter than the time that other nodes wait for a session.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum session lifetime. The node then stays disconnected for `COOLDOWN`, so that other nodes can connect.
 const SESSION_AGE_MAX: Duration = Duration::from_secs(3);
 const COOLDOWN: Duration = Duration::from_secs(1);
-const TICK: Duration = Duration::from_millis(500);
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Timeout for reading or writing one PDU. A session also ends if a request times out after this much silence.
 const IO_TIMEOUT: Duration = Duration::from_secs(3);
 /// Limit on tracked accounts. Above it, accounts without a session are evicted.
@@ -224,7 +224,7 @@ impl Session {
                 .await
                 .map_err(|error| ProviderError::Unavailable(format!("connection lost: {error}")))?;
             if status == 0 {
-                let (session, requests) = mpsc::channel(WINDOW);
+                let (session, requests) = mpsc::channel(IN_FLIGHT_MAX);
                 tokio::spawn(serve(stream, requests));
                 return Ok(Self(session));
             }
@@ -281,7 +281,7 @@ async fn run_session(
     requests: &mut mpsc::Receiver<Request>,
     waiting: &mut BTreeMap<u32, oneshot::Sender<RequestOutcome>>,
 ) -> Duration {
-    let mut tick = interval(TICK);
+    let mut tick = interval(IDLE_CHECK_INTERVAL);
     let (started, mut number, mut last_used, mut last_received) =
         (Instant::now(), 1, Instant::now(), Instant::now());
     let cooldown = loop {
@@ -291,7 +291,7 @@ async fn run_session(
         }
         let mut next = [0];
         tokio::select! {
-            request = requests.recv(), if !is_old && waiting.len() < WINDOW => {
+            request = requests.recv(), if !is_old && waiting.len() < IN_FLIGHT_MAX => {
                 let Some(Request { command: name, body, answer }) = request else { break Duration::ZERO };
                 number += 1;
                 last_used = Instant::now();

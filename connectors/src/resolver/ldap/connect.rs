@@ -138,7 +138,7 @@ impl Connector {
         limit: Duration,
     ) -> Result<BoundConnection, ResolverFailure> {
         let server = Server::parse(uri)?;
-        let binding = self.try_server(&server, limit, |stream| self.bind_over(stream, &server, login));
+        let binding = self.try_server(&server, limit, |stream| self.bind_on_stream(stream, &server, login));
         let ((ldap, result), endpoint) = binding.await?;
         Ok(BoundConnection { ldap, result, endpoint })
     }
@@ -248,7 +248,7 @@ impl Connector {
         Err(first_error.or_else(|| addresses.into_inner().into_error()))
     }
 
-    async fn bind_over(
+    async fn bind_on_stream(
         &self,
         stream: TcpStream,
         server: &Server,

@@ -90,7 +90,7 @@ pub(super) fn strip_whitespace(filter: &str) -> String {
 
 /// Builds a filter that matches `dn` directly or through nested groups, using `LDAP_MATCHING_RULE_IN_CHAIN`
 /// ([MS-ADTS] 3.1.1.3.4.4.3).
-pub(super) fn in_chain(attribute: &str, dn: &str) -> String {
+pub(super) fn nested_membership_filter(attribute: &str, dn: &str) -> String {
     format!("({attribute}:1.2.840.113556.1.4.1941:={})", ldap_escape(dn))
 }
 

@@ -141,7 +141,7 @@ impl Servers {
         match timeout(max_wait, self.open_service()).await {
             Ok(opened) => opened,
             Err(_) => {
-                let message = format!("{} has not responded yet", self.config.uris.join(", "));
+                let message = format!("timed out waiting for {}", self.config.uris.join(", "));
                 Err(DirectoryError::NoServer(ResolverFailure::no_response(message)))
             }
         }

@@ -156,7 +156,7 @@ pub(super) struct Table {
     users: Vec<User>,
     by_login: HashMap<Box<str>, usize>,
     /// Logins that several users share.
-    shared: HashMap<Box<str>, Vec<usize>>,
+    duplicate_logins: HashMap<Box<str>, Vec<usize>>,
     by_uid: HashMap<Box<str>, usize>,
     content_hash: [u8; 32],
     skipped: SkippedLines,
@@ -181,7 +181,7 @@ impl Table {
         let mut table = Self {
             users: Vec::new(),
             by_login: HashMap::new(),
-            shared: HashMap::new(),
+            duplicate_logins: HashMap::new(),
             by_uid: HashMap::new(),
             content_hash: Sha256::digest(bytes).into(),
             skipped: SkippedLines::default(),
@@ -241,12 +241,12 @@ impl Table {
         let login = composed(line.login);
         let first = *self.by_login.entry(login.clone().into()).or_insert(index);
         if first != index {
-            let users = self.shared.entry(login.clone().into()).or_insert_with(|| vec![first]);
+            let users = self.duplicate_logins.entry(login.clone().into()).or_insert_with(|| vec![first]);
             if !users.contains(&index) {
                 users.push(index);
             }
         }
-        !self.shared.contains_key(&*login)
+        !self.duplicate_logins.contains_key(&*login)
     }
 
     pub(super) const fn skipped(&self) -> SkippedLines {
@@ -254,7 +254,7 @@ impl Table {
     }
 
     pub(super) fn ambiguous_logins(&self) -> usize {
-        self.shared.len()
+        self.duplicate_logins.len()
     }
 
     pub(super) const fn user_count(&self) -> usize {
@@ -268,7 +268,7 @@ impl Table {
     pub(super) fn find_by_login(&self, login: &str) -> Vec<Arc<UserEntry>> {
         let login = composed(login);
         let one = || self.by_login.get(&*login).map(std::slice::from_ref);
-        let users = self.shared.get(&*login).map(Vec::as_slice).or_else(one).unwrap_or_default();
+        let users = self.duplicate_logins.get(&*login).map(Vec::as_slice).or_else(one).unwrap_or_default();
         users.iter().filter_map(|index| self.users.get(*index)).map(User::entry).collect()
     }
 

@@ -183,7 +183,7 @@ impl Connection {
     /// Returns the rows of a statement, whose columns must all be text.
     pub(super) async fn rows(&mut self, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
         match self {
-            Self::Postgres(connection) => pooled_rows(connection, statement).await,
+            Self::Postgres(connection) => pgbouncer_safe_rows(connection, statement).await,
             Self::MySql(connection) => rows(connection, statement).await,
             Self::Sqlite(connection) => rows(connection, statement).await,
         }
@@ -203,7 +203,10 @@ impl Connection {
 ///
 /// So a statement must not be prepared in one transaction and used in the next: another client's statement may have the
 /// same name there.
-async fn pooled_rows(connection: &mut PgConnection, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
+async fn pgbouncer_safe_rows(
+    connection: &mut PgConnection,
+    statement: &Statement,
+) -> Result<Vec<Row>, sqlx::Error> {
     let mut transaction = connection.begin().await?;
     let found = rows(&mut *transaction, statement).await;
     if found.is_ok() {

@@ -46,7 +46,7 @@ impl Dialect {
     }
 
     /// Casts an expression to text. All values are read as text.
-    pub(super) fn text(self, expression: &str) -> String {
+    pub(super) fn cast_to_text(self, expression: &str) -> String {
         match self {
             Self::Postgres | Self::Sqlite => format!("CAST({expression} AS TEXT)"),
             Self::MySql => format!("CAST({expression} AS CHAR)"),
@@ -69,7 +69,7 @@ impl Dialect {
             (Self::Postgres, "CHAR") => format!("{name} = CAST({value} AS BPCHAR)"),
             // The extension for case-insensitive text.
             (Self::Postgres, "citext") => format!("{name} = CAST({value} AS citext)"),
-            (Self::Postgres | Self::Sqlite, _) => format!("{} = {value}", self.text(&column.name)),
+            (Self::Postgres | Self::Sqlite, _) => format!("{} = {value}", self.cast_to_text(&column.name)),
         }
     }
 
@@ -101,7 +101,7 @@ impl Dialect {
         let text = match self {
             // MySQL converts implicitly, and a cast would lose the column's collation.
             Self::MySql => column.name.clone(),
-            Self::Postgres | Self::Sqlite => self.text(&column.name),
+            Self::Postgres | Self::Sqlite => self.cast_to_text(&column.name),
         };
         format!("{text} LIKE {value} ESCAPE '!'")
     }
@@ -109,7 +109,7 @@ impl Dialect {
     /// Builds a comparison: numeric for numeric columns, otherwise textual.
     pub(super) fn comparison(self, column: &Column, operator: &str, value: &str) -> String {
         if !column.is_number() {
-            return format!("{} {operator} {value}", self.text(&column.name));
+            return format!("{} {operator} {value}", self.cast_to_text(&column.name));
         }
         let number = match self {
             Self::Postgres | Self::Sqlite => "NUMERIC",

@@ -145,7 +145,7 @@ impl Database {
                 self.release(session);
                 Ok((table, rows))
             }
-            Ok(Err(error)) => Err(self.unusable(&error)),
+            Ok(Err(error)) => Err(self.unusable_error(&error)),
             // Not the server's fault: a pooled connection may be stale, and a queued lookup had too little time.
             Err(_) if !is_new || left < QUERY_TIME_MIN => Err(self.timeout_error()),
             Err(_) => Err(self.record_timeout()),
@@ -168,7 +168,7 @@ impl Database {
 
     fn timeout_error(&self) -> DatabaseError {
         DatabaseError::Unreachable(ResolverFailure::no_response(format!(
-            "{} has not responded yet",
+            "timed out waiting for {}",
             self.address
         )))
     }
@@ -201,7 +201,7 @@ impl Database {
             let rows = read(&mut session.connection, &build(&session.table)).await;
             let table = Arc::clone(&session.table);
             close_in_background(session);
-            rows.map(|rows| (table, rows)).map_err(|error| self.unusable(&error))
+            rows.map(|rows| (table, rows)).map_err(|error| self.unusable_error(&error))
         };
         timeout(LIST_TIMEOUT, query).await.unwrap_or_else(|_| Err(late()))
     }
@@ -327,7 +327,7 @@ impl Database {
         DatabaseError::Unreachable(ResolverFailure::no_response(problem).with_server(&self.address))
     }
 
-    fn unusable(&self, error: &sqlx::Error) -> DatabaseError {
+    fn unusable_error(&self, error: &sqlx::Error) -> DatabaseError {
         DatabaseError::Unusable(to_failure(error).with_server(&self.address))
     }
 }

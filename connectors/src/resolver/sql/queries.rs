@@ -123,12 +123,12 @@ impl Table {
     /// Selects a user's ID and password hash. Returns `None` if the table has no password column.
     pub(super) fn select_password(&self, id: &UserId) -> Option<Statement> {
         let password = self.password.as_ref()?;
-        let columns = [&self.user_id, password].map(|column| self.dialect.text(&column.name));
+        let columns = [&self.user_id, password].map(|column| self.dialect.cast_to_text(&column.name));
         Some(self.select_by(&columns.join(", "), &self.user_id, id.as_str()))
     }
 
     pub(super) fn count(&self) -> Statement {
-        let sql = format!("SELECT {} FROM {}", self.dialect.text("COUNT(*)"), self.source);
+        let sql = format!("SELECT {} FROM {}", self.dialect.cast_to_text("COUNT(*)"), self.source);
         Statement { sql, values: Vec::new() }
     }
 
@@ -185,7 +185,7 @@ impl Table {
         let fields = self.fields.iter().map(|(_, column)| column.name.clone());
         let columns: Vec<String> = fields
             .chain(self.dialect.ignores_case(&self.username))
-            .map(|name| self.dialect.text(&name))
+            .map(|name| self.dialect.cast_to_text(&name))
             .collect();
         columns.join(", ")
     }

@@ -47,7 +47,7 @@ pub struct Suite {
     pub counter: bool,
     pub format: ChallengeFormat,
     /// Maximum challenge length in characters.
-    pub question_max: usize,
+    pub challenge_len_max: usize,
     /// `P`: the hash applied to the PIN, if the input includes one.
     pub pin: Option<HashAlgorithm>,
     /// `S`: length of the session information in bytes.
@@ -74,7 +74,7 @@ impl Suite {
             digits,
             counter: false,
             format: ChallengeFormat::Numeric,
-            question_max: 0,
+            challenge_len_max: 0,
             pin: None,
             session: None,
             step_seconds: None,
@@ -82,7 +82,7 @@ impl Suite {
         for input in inputs.split('-') {
             suite.add(input)?;
         }
-        if suite.question_max == 0 {
+        if suite.challenge_len_max == 0 {
             return Err(InvalidSuite("a challenge (Q) is required"));
         }
         Ok(suite)
@@ -97,7 +97,7 @@ impl Suite {
     /// Checks the length and alphabet of a challenge.
     #[must_use]
     pub fn accepts_challenge(&self, question: &str) -> bool {
-        (1..=self.question_max).contains(&question.chars().count())
+        (1..=self.challenge_len_max).contains(&question.chars().count())
             && question.chars().all(|c| self.format.allows(c))
     }
 
@@ -112,7 +112,7 @@ impl Suite {
             Some('Q') => {
                 let (format, length) = parse_question(rest)?;
                 self.format = format;
-                set_once(&mut self.question_max, length)
+                set_once(&mut self.challenge_len_max, length)
             }
             Some('P') if rest.is_empty() => set_once(&mut self.pin, Some(HashAlgorithm::Sha1)),
             Some('P') => set_once(&mut self.pin, Some(parse_hash(rest)?)),

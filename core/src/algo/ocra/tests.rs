@@ -136,7 +136,7 @@ fn rejects_invalid_inputs() {
 fn suite_parsing_ignores_case_and_order() {
     let full = suite("ocra-1:hotp-sha512-10:T1H30M-S128-psha256-QH40-C");
     assert_eq!((full.hash, full.digits, full.counter), (HashAlgorithm::Sha512, 10, true));
-    assert_eq!((full.format, full.question_max), (ChallengeFormat::Hexadecimal, 40));
+    assert_eq!((full.format, full.challenge_len_max), (ChallengeFormat::Hexadecimal, 40));
     assert_eq!((full.pin, full.session), (Some(HashAlgorithm::Sha256), Some(128)));
     assert_eq!(full.step_seconds, Some(5400));
     let short = suite("OCRA-1:HOTP-SHA1-6:QN08-P-T");

@@ -13,7 +13,7 @@ pub struct ServerKey {
     pair: Ed25519KeyPair,
     public: [u8; 32],
     /// The X25519 private key: the first half of the seed's hash, clamped on use (RFC 8032 section 5.1.5).
-    agreement: Zeroizing<[u8; 32]>,
+    x25519_secret: Zeroizing<[u8; 32]>,
 }
 
 impl std::fmt::Debug for ServerKey {
@@ -29,7 +29,7 @@ impl ServerKey {
             ring::signature::KeyPair::public_key(&pair).as_ref().try_into().map_err(|_| PhoneError::Key)?;
         let hash = Zeroizing::new(<[u8; 64]>::from(Sha512::digest(seed)));
         let half = hash.first_chunk::<32>().copied().ok_or(PhoneError::Key)?;
-        Ok(Self { pair, public, agreement: Zeroizing::new(half) })
+        Ok(Self { pair, public, x25519_secret: Zeroizing::new(half) })
     }
 
     #[must_use]
@@ -45,7 +45,7 @@ impl ServerKey {
 
     /// Computes the shared secret for an X25519 public key.
     pub(super) fn shared_secret(&self, public: &[u8; 32]) -> Result<Zeroizing<[u8; 32]>, PhoneError> {
-        x25519(*self.agreement, public)
+        x25519(*self.x25519_secret, public)
     }
 }
 

@@ -9,8 +9,8 @@ use crate::base64url;
 
 const QR_PAIRING: &str = "lseqr://pair/AgIXAAAAAAAAAAOhB7_zzhC-HXDdGOdLwJln5NYwm6UNXx3chmQSVTG4TFNRUjAwMDFBQkNEAGh0dHBzOi8vb3RwLmV4YW1wbGUuY29tL3ZhbGlkYXRlL3BhaXIACA";
 const QR_ANSWER: &str = "AQAAAAB5pjHu3hv5yY8SAyzerdDnoHk5j8eGuIzIRuyJr4WlGiYmcz29z1yWUm8btG1Hv_xmETitnXyvlxuQ6i8jay4Rs-q7iMOo05KM_zPpKelQB31--5RUl16ljpCOTmiJRHrQBew";
-const QR_FIRST: &str = "lseqr://chal/AQcAAABnXdV07XeJMQs9LnaB83kLRmx3OxUh_s82V3lYNx6lL9i1cF4WxlAYoo1G71b8Xr4lCpSAKNPDOdrGk0QXZ8agZ2udXX1Vgqi0qynizfuZ5oVYShaiA4952HFipmfC9L2z4CYczgjjPw3jcfEJMGRjZk1NEKWbBSX6meuaq1BNNcFdDsn0DOZtPlwfYIwLBvo";
-const QR_FREE: &str = "lseqr://chal/AQcAAABJPoL8dEZKWSaIF2I9IFPF644sxKmItP7heexrAQ1THXSVZn2_t4o6x1cE3krHqppZCjmlBdTpymqkzExTOknDGkw7jse763XQnMXTjZRxQHPe6ivOuZxqhNcbskUVsN0kZmAxoScxVm7PKWls42-Olpgp";
+const QR_PAIRING_CHALLENGE: &str = "lseqr://chal/AQcAAABnXdV07XeJMQs9LnaB83kLRmx3OxUh_s82V3lYNx6lL9i1cF4WxlAYoo1G71b8Xr4lCpSAKNPDOdrGk0QXZ8agZ2udXX1Vgqi0qynizfuZ5oVYShaiA4952HFipmfC9L2z4CYczgjjPw3jcfEJMGRjZk1NEKWbBSX6meuaq1BNNcFdDsn0DOZtPlwfYIwLBvo";
+const QR_FREE_TEXT_CHALLENGE: &str = "lseqr://chal/AQcAAABJPoL8dEZKWSaIF2I9IFPF644sxKmItP7heexrAQ1THXSVZn2_t4o6x1cE3krHqppZCjmlBdTpymqkzExTOknDGkw7jse763XQnMXTjZRxQHPe6ivOuZxqhNcbskUVsN0kZmAxoScxVm7PKWls42-Olpgp";
 const QR_FIRST_ANSWER: &str = "v4soUg-56Ka-47AQnlmnA2K963NHHDgsfhVxSzwprxY";
 const QR_FREE_ANSWER: &str = "xMYmrOhEEp1fiKF6w4XaRDMTnoYh-9abx4mPGkkwSGs";
 const PUSH_PAIRING: &str = "lseqr://pair/AgQHAAAAAAAAAAOhB7_zzhC-HXDdGOdLwJln5NYwm6UNXx3chmQSVTG4S0lQVDAwMDFBQkNEAGh0dHBzOi8vb3RwLmV4YW1wbGUuY29tL3ZhbGlkYXRlL3BhaXIA";
@@ -73,12 +73,18 @@ fn qr_challenges_match_vectors() {
         callback_sms: None,
     };
     let first = question.encrypt("lseqr", &server(), phone, bytes(0x60)).unwrap();
-    assert_eq!((first.url.as_str(), base64url::encode(&first.answer).as_str()), (QR_FIRST, QR_FIRST_ANSWER));
+    assert_eq!(
+        (first.url.as_str(), base64url::encode(&first.answer).as_str()),
+        (QR_PAIRING_CHALLENGE, QR_FIRST_ANSWER)
+    );
     assert_eq!((tan(&first.answer, 8).as_str(), tan(&first.answer, 6).as_str()), ("55758307", "758307"));
     question.content = QrContent::FreeText("Transfer 10 EUR");
     question.transaction = transaction_number("12345678901234.02").unwrap();
     let free = question.encrypt("lseqr", &server(), phone, bytes(0x80)).unwrap();
-    assert_eq!((free.url.as_str(), base64url::encode(&free.answer).as_str()), (QR_FREE, QR_FREE_ANSWER));
+    assert_eq!(
+        (free.url.as_str(), base64url::encode(&free.answer).as_str()),
+        (QR_FREE_TEXT_CHALLENGE, QR_FREE_ANSWER)
+    );
     assert_eq!(tan(&free.answer, 8), "59634138");
 }
 
@@ -154,7 +160,7 @@ mod property {
     use crate::algo::phone::keys::derive_public_key;
 
     /// Encrypts a pairing response as a phone would, following the format description.
-    fn sealed(inner: &[u8]) -> String {
+    fn encrypt_pairing_response(inner: &[u8]) -> String {
         let point = derive_public_key(bytes(0x40));
         let derived = Sha256::digest(*server().shared_secret(&point).unwrap());
         let cipher = Eax::<Aes128>::new(&<[u8; 16]>::try_from(&derived[..16]).unwrap().into());
@@ -171,7 +177,7 @@ mod property {
             if let Some(first) = inner.first_mut() {
                 *first = kind;
             }
-            if let Ok(paired) = PairingResponse::open(&sealed(&inner), &server()) {
+            if let Ok(paired) = PairingResponse::open(&encrypt_pairing_response(&inner), &server()) {
                 prop_assert!(!paired.serial.is_empty() && paired.serial.len() <= 63);
             }
             let _ = partition_of(&base64url::encode(&inner));

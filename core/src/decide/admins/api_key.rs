@@ -4,7 +4,7 @@
 //! limited by its scopes and by policies, which treat it as an administrator with the key's name. Creating keys
 //! requires an administrator session, so an API key cannot be used to create more keys.
 
-use crate::facts::{API_KEYS, Administrator};
+use crate::facts::{API_KEY_RESOLVER_SPEC, Administrator};
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
@@ -178,7 +178,7 @@ impl VerifiedApiKey {
             login: name.to_owned(),
             lowercase_login: None,
             realm: REALM.to_owned(),
-            resolver: ResolverSpec::from(API_KEYS),
+            resolver: ResolverSpec::from(API_KEY_RESOLVER_SPEC),
         };
         valid.then_some(Self { administrator, record })
     }

@@ -11,7 +11,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::prefetch_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
-use crate::decide::pin::is_unreadable;
+use crate::decide::pin::has_encoding_errors;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::facts::{Administrator, Question};
 use crate::record::{Key, Record, ResolverKind, RevocationV1};
@@ -81,7 +81,7 @@ impl AdminLogin {
         let resolvers = configuration.realms.get(&realm).map(|realm| realm.resolvers.as_slice());
         if self.login.is_empty()
             || self.password.expose().is_empty()
-            || is_unreadable(cx, self.password.expose())
+            || has_encoding_errors(cx, self.password.expose())
         {
             return Ok(None);
         }
@@ -381,7 +381,7 @@ mod tests {
 
     /// The reply time must not reveal which administrators exist.
     #[test]
-    fn unknown_local_administrators_cost_a_password_check_too() {
+    fn password_is_checked_even_for_unknown_local_admin() {
         let mut state = state();
         state.run(&login("nobody", "x")).unwrap();
         let hash = SecretText::from(DUMMY_HASH);
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revoked_session_is_refused_until_it_ends() {
+    fn revoked_session_is_rejected_until_it_expires() {
         let mut state = state();
         assert!(!is_revoked(&state, "a"));
         let expires_at = state.now.plus_seconds(1800);

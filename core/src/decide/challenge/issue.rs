@@ -48,7 +48,7 @@ pub(crate) fn create(
     let reply = match tokens {
         [only] => {
             let id = fresh_id(cx, 0)?;
-            ChallengeReply::One(challenge(cx, only, auth, options, id)?)
+            ChallengeReply::One(challenge_token(cx, only, auth, options, id)?)
         }
         several => challenge_each(cx, several, auth, options)?,
     };
@@ -69,7 +69,7 @@ fn challenge_each(
     let mut challenges = Vec::with_capacity(tokens.len());
     for (number, token) in tokens.iter().take(SUB_TRANSACTIONS_MAX).enumerate() {
         let id = TransactionId::from(format!("{root}.{:02}", number + 1));
-        match challenge(cx, token, auth, options, id) {
+        match challenge_token(cx, token, auth, options, id) {
             Ok(challenged) => challenges.push(challenged),
             Err(Stop::Refuse(refusal)) => cx.note(&format!("token {}: {refusal}", token.serial)),
             Err(other) => return Err(other),
@@ -83,7 +83,7 @@ fn challenge_each(
     Ok(ChallengeReply::Several { transaction_id: root, challenges })
 }
 
-fn challenge(
+fn challenge_token(
     cx: &mut Context<'_>,
     target: &TokenToChallenge,
     auth: AuthContext<'_>,

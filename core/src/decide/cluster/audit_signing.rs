@@ -53,7 +53,7 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn a_signature_is_a_row_that_changes_no_record() {
+    fn signature_is_appended_without_changing_records() {
         let mut state = TestState::new();
         let seal = SealV1 { at: state.now, number: 1, hash: [1; 32], signature: Box::default() };
         assert!(state.run(&AppendSignature(seal.clone())).is_err());

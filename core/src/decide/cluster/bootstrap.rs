@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_cluster_has_the_settings_of_a_new_installation() {
+    fn new_cluster_has_default_settings() {
         let mut state = TestState::new();
         state.run(&bootstrap()).unwrap();
         let all = settings(&mut state);

@@ -203,7 +203,7 @@ impl RegisterNode {
     }
 
     /// Returns the node's new registry entry, or `None` if it is unchanged.
-    fn entry(
+    fn updated_entry(
         &self,
         known: Option<&NodeEntry>,
         last_id: u64,
@@ -281,7 +281,7 @@ impl Request for RegisterNode {
     fn decide(&self, cx: &mut Context<'_>) -> Result<RegistrationStatus, Stop> {
         cx.note(&format!("node {}", self.node));
         let Some(mut nodes) = load(cx) else { return Ok(RegistrationStatus::NotYet) };
-        let entry = self.entry(nodes.nodes.get(&self.node), nodes.last_id, cx.facts.now)?;
+        let entry = self.updated_entry(nodes.nodes.get(&self.node), nodes.last_id, cx.facts.now)?;
         if let Some(member) = entry {
             self.check_address(&nodes, member.replaces)?;
             nodes.nodes.insert(self.node, NodeEntry::Member(member));
@@ -379,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_nodes_register_once_without_a_token() {
+    fn initial_nodes_register_once_without_a_join_token() {
         let mut state = TestState::new();
         assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::NotYet));
         let mut state = bootstrapped();
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_works_once_for_its_node() {
+    fn join_token_is_single_use_and_bound_to_its_node() {
         let mut state = bootstrapped();
         let first = state.run(&InviteNode::default()).unwrap();
         let second = state.run(&InviteNode::default()).unwrap();

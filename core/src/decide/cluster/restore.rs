@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_margin_counters_stay_exactly_as_they_were() {
+    fn counters_are_unchanged_by_default() {
         let mut state = state();
         assert!(check(&mut state, "H1", "755224"));
         let before = [state.usage("H1"), state.usage("H2"), state.usage("T1")];

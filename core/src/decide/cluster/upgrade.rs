@@ -151,7 +151,7 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn lost_rights_are_reported_once() {
+    fn newly_required_permissions_are_reported_once() {
         let mut state = TestState::with_users();
         add_policy(&mut state, "helpdesk", "admin", "enable", "corp");
         state.run(&ReportLostRights).unwrap();

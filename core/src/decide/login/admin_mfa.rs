@@ -6,7 +6,7 @@
 use super::attempt::{LoginInput, check_unless_garbled};
 use super::authorize::{LoginUser, may_log_in, restrict_token};
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::verdict::{Verdict};
+use super::verdict::Verdict;
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
@@ -146,7 +146,7 @@ mod tests {
         state.run(&request).unwrap();
     }
 
-    fn step(state: &mut TestState, otp: Option<&str>) -> SecondFactorResult {
+    fn submit_second_factor(state: &mut TestState, otp: Option<&str>) -> SecondFactorResult {
         let request =
             SecondFactor { administrator: root(), otp: otp.map(SecretText::from), transaction: None };
         state.run(&request).unwrap()
@@ -157,20 +157,28 @@ mod tests {
         let mut state = with_admins();
         let missing = SecondFactorResult::Needed { prompt: String::new(), transaction: None };
         add_policy(&mut state, "p", "authentication", "mfa_login", &root().realm);
-        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "without a token");
+        assert_eq!(submit_second_factor(&mut state, None), SecondFactorResult::NotNeeded, "without a token");
         enroll(&mut state, Some(true));
-        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "the token is not confirmed yet");
-        state.run(&VerifyEnrollment { serial: Some("A1".to_owned()), otp: CODES[0].into() }).unwrap();
-        assert_eq!(step(&mut state, None), missing);
-        assert_eq!(step(&mut state, Some("")), missing);
         assert_eq!(
-            step(&mut state, Some(CODES[0])),
+            submit_second_factor(&mut state, None),
+            SecondFactorResult::NotNeeded,
+            "the token is not confirmed yet"
+        );
+        state.run(&VerifyEnrollment { serial: Some("A1".to_owned()), otp: CODES[0].into() }).unwrap();
+        assert_eq!(submit_second_factor(&mut state, None), missing);
+        assert_eq!(submit_second_factor(&mut state, Some("")), missing);
+        assert_eq!(
+            submit_second_factor(&mut state, Some(CODES[0])),
             SecondFactorResult::Rejected,
             "the code was already used"
         );
-        assert_eq!(step(&mut state, Some(CODES[1])), SecondFactorResult::Accepted);
-        assert_eq!(step(&mut state, Some(CODES[1])), SecondFactorResult::Rejected);
+        assert_eq!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Accepted);
+        assert_eq!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Rejected);
         add_policy(&mut state, "p", "authentication", "mfa_login=false", &root().realm);
-        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "without the policy");
+        assert_eq!(
+            submit_second_factor(&mut state, None),
+            SecondFactorResult::NotNeeded,
+            "without the policy"
+        );
     }
 }

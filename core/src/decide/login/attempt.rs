@@ -33,16 +33,15 @@ use std::sync::Arc;
 
 use super::expired_tokens::retire;
 use super::verdict::{UsedToken, Verdict};
-use crate::user_input::is_garbled;
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
-use crate::decide::pin::{is_unreadable, PinCheck, Split};
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account_status;
+use crate::decide::pin::{PinCheck, Split, has_encoding_errors};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
@@ -55,6 +54,7 @@ use crate::token::{
     forward,
 };
 use crate::user::Serial;
+use crate::user_input::is_garbled;
 
 use challenge_types::ChallengeTypes;
 pub(crate) use input::LoginInput;
@@ -83,9 +83,9 @@ pub(crate) fn check_tokens(
     let mut checker = TokenChecker {
         login,
         prepend_pin: configuration.settings.prepends_pin(),
-        challenge_types: ChallengeTypes::of_login(cx, &login, serials)?,
+        challenge_types: ChallengeTypes::for_login(cx, &login, serials)?,
         pins: PinCheck::new(login.pin_mode(cx, serials)?, login.auth.user),
-        access_time: last_access::timestamp(&configuration.settings, cx.facts.now),
+        access_time: last_access::access_time_to_record(&configuration.settings, cx.facts.now),
         configuration,
         candidates: Vec::with_capacity(serials.len()),
         skip_reason: None,
@@ -243,7 +243,9 @@ impl<'a> TokenChecker<'a> {
                 }
                 result
             }
-            LoginModes::Challenge if self.is_answer(cx, subject)? => return self.check_response(cx, subject),
+            LoginModes::Challenge if self.is_challenge_response(cx, subject)? => {
+                return self.check_response(cx, subject);
+            }
             LoginModes::Challenge => CheckResult::Invalid,
         };
         let requests_challenge = !matches!(
@@ -251,7 +253,7 @@ impl<'a> TokenChecker<'a> {
             CheckResult::Valid { .. } | CheckResult::Challenged(_) | CheckResult::Unavailable
         ) && subject.checks_pin()
             && (subject.is_challenged_by_pin() || has_challenge_data(self.login.options))
-            && self.is_pin(cx, subject)?;
+            && self.is_pin_only(cx, subject)?;
         Ok(if requests_challenge { CheckResult::Challenged(None) } else { result })
     }
 
@@ -272,16 +274,20 @@ impl<'a> TokenChecker<'a> {
     /// Returns true if the request refers to a transaction that must be confirmed on the phone.
     fn waits_for_phone(&self, subject: &CandidateToken<'_>) -> bool {
         let mode = subject.rules().profile().response_mode;
-        mode == ResponseMode::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
+        mode == ResponseMode::OnPhone && !self.login.is_from_phone() && self.login.transaction.is_some()
     }
 
     /// Returns true if the submitted credential is just the PIN.
-    fn is_pin(&mut self, cx: &mut Context<'_>, subject: &CandidateToken<'_>) -> Result<bool, Interruption> {
+    fn is_pin_only(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &CandidateToken<'_>,
+    ) -> Result<bool, Interruption> {
         let submitted = self.login.submitted.expose();
         Ok(self.pins.accepts(cx, subject.serial, subject.token, submitted)?)
     }
 
-    fn is_answer(
+    fn is_challenge_response(
         &mut self,
         cx: &mut Context<'_>,
         subject: &CandidateToken<'_>,
@@ -290,9 +296,9 @@ impl<'a> TokenChecker<'a> {
             ResponseMode::ByTransaction | ResponseMode::Anytime | ResponseMode::OptionalPin => {
                 Ok(self.login.transaction.is_some() || self.login.stateless_challenge.is_some())
             }
-            ResponseMode::OnPhone => Ok(self.login.by_phone()),
+            ResponseMode::OnPhone => Ok(self.login.is_from_phone()),
             ResponseMode::WhileOpen => {
-                if self.login.submitted.expose().is_empty() || self.is_pin(cx, subject)? {
+                if self.login.submitted.expose().is_empty() || self.is_pin_only(cx, subject)? {
                     return Ok(false);
                 }
                 Ok(has_challenge_data(self.login.options) || !self.open_challenges(cx, subject).is_empty())
@@ -536,7 +542,7 @@ pub(crate) fn check_unless_garbled(
 ) -> Result<Verdict, Stop> {
     if is_garbled(login.submitted.expose())
         && login.pin_mode(cx, serials)? != OtpPinMode::IgnorePin
-        && is_unreadable(cx, login.submitted.expose())
+        && has_encoding_errors(cx, login.submitted.expose())
     {
         cx.note_failure(FailureReason::UnreadableInput);
         return Ok(Verdict::default());

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 
 use super::attempt::append_audit_detail;
+use super::check_request::Check;
 use super::idempotency::fingerprint;
-use super::check_request::{Check};
 use super::verdict::{UsedToken, Verdict};
 use super::without_pin::{effective_token, is_usable_by};
 use crate::context::{Context, RADIUS_CLIENTS_LEVEL, format_level};

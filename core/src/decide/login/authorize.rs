@@ -1,13 +1,9 @@
 //! Applies `authorization` policies to a login: the realm to search, whether the user and token are allowed, and the
 //! details returned to the client.
 
-use std::collections::BTreeMap;
-
-use serde::{Deserialize, Serialize};
-
+pub use super::verdict::{LoginDetail, SuccessDetail};
 use super::verdict::{UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
-pub use super::verdict::{LoginDetail, SuccessDetail};
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, origin};
@@ -15,7 +11,9 @@ use crate::decide::directory::account_status;
 use crate::decide::directory::user::{
     KnownUser, UserLookup, UserParams, UserResolution, identify, user_by_login,
 };
-use crate::decide::policy_lookup::{PolicyTarget, is_set, realm_of_owner, resolve_owner, value, value_at};
+use crate::decide::policy_lookup::{
+    PolicyTarget, is_set, realm_of_owner, resolve_owner, value, value_for_entry_point,
+};
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authorization::{
@@ -49,9 +47,13 @@ impl LoginUser {
         Self { resolution: UserResolution::Known(user), default_realm: None, signs_in_as_administrator: true }
     }
 
-    fn value<T: ActionValue>(&self, cx: &mut Context<'_>, action: &Action<T>) -> Result<Option<T>, Stop> {
+    fn policy_value<T: ActionValue>(
+        &self,
+        cx: &mut Context<'_>,
+        action: &Action<T>,
+    ) -> Result<Option<T>, Stop> {
         match self.signs_in_as_administrator {
-            true => value_at(cx, EntryPoint::Admin, action, self.policy_subject()),
+            true => value_for_entry_point(cx, EntryPoint::Admin, action, self.policy_subject()),
             false => value(cx, action, self.policy_subject()),
         }
     }
@@ -207,7 +209,7 @@ pub(super) fn policy_violation(
     login_user: &LoginUser,
     used: &UsedToken,
 ) -> Result<Option<FailureReason>, Stop> {
-    if let Some(types) = login_user.value(cx, &TOKENTYPE)? {
+    if let Some(types) = login_user.policy_value(cx, &TOKENTYPE)? {
         let mut allowed = words(&types).peekable();
         let is_match =
             |allowed: &str| allowed == "*" || allowed.eq_ignore_ascii_case(used.token_type.stored_name());
@@ -215,7 +217,7 @@ pub(super) fn policy_violation(
             return Ok(Some(FailureReason::TokenTypeNotAuthorized));
         }
     }
-    let Some(expression) = login_user.value(cx, &SERIAL)? else { return Ok(None) };
+    let Some(expression) = login_user.policy_value(cx, &SERIAL)? else { return Ok(None) };
     let search = UnanchoredRegex::parse(&expression)
         .map_err(|error| Refusal::Other(format!("policy action {}: {error}", SERIAL.name)))?;
     Ok((!search.is_match(used.serial.as_str())).then_some(FailureReason::SerialNotAuthorized))

@@ -4,17 +4,17 @@
 //! the user's lack of tokens, the realm's token index and the assigned token itself, so two users cannot get the same
 //! token.
 
-use crate::decide::login::verdict::{UsedToken};
+use crate::decide::login::verdict::UsedToken;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::attempt::append_audit_detail;
+use super::check_request::Check;
 use super::token_ownership::Enrollment;
-use crate::decide::pin::{verify_password, Split, store_pin};
-use super::check_request::{Check};
-use super::verdict::{Verdict};
+use super::verdict::Verdict;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
+use crate::decide::pin::{Split, store_pin, verify_password};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
@@ -96,7 +96,7 @@ pub(crate) fn try_with_password(
 }
 
 /// Returns true if a token of this type can be identified by its OTP.
-const fn is_found_by_otp(token_type: TokenType) -> bool {
+const fn is_identifiable_by_otp(token_type: TokenType) -> bool {
     match token_type {
         TokenType::Hmac | TokenType::Totp | TokenType::Motp | TokenType::Pw | TokenType::Yubikey => true,
         TokenType::Spass | TokenType::Dpw | TokenType::Ocra2 | TokenType::Forward => false,
@@ -145,7 +145,7 @@ fn unique_match(
     let configuration = cx.view.configuration();
     let settings = &configuration.settings;
     let mut found: Option<TokenMatch> = None;
-    for (serial, token) in unassigned_tokens(cx, realm, check, is_found_by_otp) {
+    for (serial, token) in unassigned_tokens(cx, realm, check, is_identifiable_by_otp) {
         let parts = token.token_type.rules().split(&token, mode, settings.prepends_pin(), submitted.expose());
         let Some((usage, proof)) = verify_otp(cx, settings, (&serial, &token), parts.otp) else { continue };
         if found.is_some() {
@@ -274,7 +274,7 @@ fn assign(
     lockout::clear(&mut usage);
     let limits = UsageLimits::of(&token.info).map_err(|error| Refusal::Other(error.to_string()))?;
     limits.count_success(&mut usage);
-    if let Some(stamp) = last_access::timestamp(&cx.view.configuration().settings, cx.facts.now) {
+    if let Some(stamp) = last_access::access_time_to_record(&cx.view.configuration().settings, cx.facts.now) {
         usage.last_match_at = Some(stamp);
         usage.last_success_at = Some(stamp);
     }

@@ -5,9 +5,8 @@ mod device;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::append_audit_detail;
+use super::check_request::Check;
 use super::token_ownership::{Enrollment, TokenOwnership};
-use crate::decide::pin::verify_password;
-use super::check_request::{Check};
 use super::verdict::{UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
@@ -16,8 +15,9 @@ use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams};
-use crate::decide::messages::compose::notifier;
+use crate::decide::messages::compose::notification_provider;
 use crate::decide::messages::outbox::send_pin_email;
+use crate::decide::pin::verify_password;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::tokens::enroll::{new_draft, store};
 use crate::decide::tokens::enrollment_policies::{
@@ -43,13 +43,13 @@ pub(crate) fn try_with_password(
 ) -> Result<Option<Verdict>, Stop> {
     let Some(types) = offered_types(cx, user, ownership)? else { return Ok(None) };
     let auth = AuthContext::new(cx, &check.source, Some(user));
-    let Some(init) = types.into_iter().find_map(|token_type| init(user, token_type)) else {
+    let Some(init) = types.into_iter().find_map(|token_type| enrollment_params(user, token_type)) else {
         cx.note_failure(FailureReason::NoEnrollmentAddress);
         return Ok(Some(Verdict::default()));
     };
     let Some(password) = &check.pass else { return Ok(Some(Verdict::default())) };
     if let Some(transaction) = &check.transaction_id
-        && let Some(verdict) = device::answer(cx, auth, transaction, password)?
+        && let Some(verdict) = device::check_enrollment_response(cx, auth, transaction, password)?
     {
         return Ok(Some(verdict));
     }
@@ -57,7 +57,7 @@ pub(crate) fn try_with_password(
         cx.note_failure(FailureReason::WrongPassword);
         return Ok(Some(Verdict::default()));
     }
-    if is_device(init.requested_type()?) {
+    if needs_device_setup(init.requested_type()?) {
         return device::begin(cx, user, &check.source, &init, password).map(Some);
     }
     let token = enroll(cx, user, &init, password)?;
@@ -81,11 +81,11 @@ pub(super) fn continue_enrollment(
     if !account_status::allows(cx, &user)? {
         return Ok(Some(Verdict::default()));
     }
-    device::answer(cx, AuthContext { user: Some(&user), ..auth }, transaction, submitted)
+    device::check_enrollment_response(cx, AuthContext { user: Some(&user), ..auth }, transaction, submitted)
 }
 
 /// Returns true if the user has to set up a device, instead of being sent a code.
-const fn is_device(token_type: TokenType) -> bool {
+const fn needs_device_setup(token_type: TokenType) -> bool {
     matches!(token_type, TokenType::Totp | TokenType::Fido2)
 }
 
@@ -120,7 +120,7 @@ fn offered_types(
 }
 
 /// Returns true if an enrollment started at login may be completed: the user must still have no second factor.
-pub(crate) fn may_finish(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+pub(crate) fn may_complete_enrollment(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Enrollment::of(cx, user)?.any.permits(cx, user, &AUTOENROLLMENT)
 }
 
@@ -141,13 +141,13 @@ fn parse_types(list: &str) -> Option<Vec<TokenType>> {
 }
 
 /// Builds the enrollment parameters. Returns `None` if the user lacks the required phone number or email address.
-fn init(user: &KnownUser, token_type: TokenType) -> Option<Init> {
+fn enrollment_params(user: &KnownUser, token_type: TokenType) -> Option<Init> {
     let attribute = |name: &str| {
         let text = user.entry.attributes.get(name)?.trim();
         (!text.is_empty()).then(|| text.to_owned())
     };
     let seed = SeedSource { provided: None, generate: token_type == TokenType::Totp };
-    let (phone, email_address) = if is_device(token_type) {
+    let (phone, email_address) = if needs_device_setup(token_type) {
         (None, None)
     } else if token_type == TokenType::Email {
         (None, Some(attribute("email")?))
@@ -181,7 +181,7 @@ fn enroll(
     check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
     let stored_as = PinStorage { reversible: false, realms: &draft.token.realms };
-    draft.token.pin = match notifier(cx, user)? {
+    draft.token.pin = match notification_provider(cx, user)? {
         None => stored_pin(cx, &scope, &serial, password, stored_as)?,
         Some(provider) => {
             let pin = mailed_pin(cx, &scope)?;

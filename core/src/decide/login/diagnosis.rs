@@ -6,12 +6,12 @@ use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::forward_server::is_forwarded;
 use super::token_ownership::Enrollment;
 use super::tokenless_user::rules_without_token;
-use super::verdict::{UsedToken};
+use super::verdict::UsedToken;
 use crate::context::{Context, Request};
 use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
 use crate::decide::policy_lookup::parse_client;
-use crate::decide::rights::{denied_user, granted_realms, require};
+use crate::decide::rights::{granted_realms, require, user_access_denied};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
@@ -171,7 +171,7 @@ impl Request for Diagnose {
             return Err(Refusal::MissingParameter("user").into());
         }
         if !granted.has_user(cx, &self.user, &login_user.resolution) {
-            return Err(denied_user(&admin::SHOW, &self.user));
+            return Err(user_access_denied(&admin::SHOW, &self.user));
         }
         let diagnosis = Diagnosis { can_view_audit_log: can_view_audit, ..diagnose(cx, &login_user)? };
         cx.audit.action_detail = diagnosis.reason.name().into();
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn reports_the_token_closest_to_working() {
+    fn reports_the_least_severe_token_problem() {
         let mut state = state();
         state.change_token("A1", |token| token.active = false);
         add_token(&mut state, "A2", Some(("staff", "u1")), &["corp"]);

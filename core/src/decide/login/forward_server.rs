@@ -3,12 +3,12 @@
 use serde_json::Value;
 
 use super::attempt::append_audit_detail;
+use super::check_request::Check;
 use super::verdict::{LoginDetail, Verdict};
-use super::check_request::{Check};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::pin::is_unreadable;
+use crate::decide::pin::has_encoding_errors;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decision::Stop;
 use crate::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
@@ -50,7 +50,7 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
         cx.note_failure(FailureReason::MissingPass);
         return Ok(Some(Verdict::default()));
     };
-    if is_unreadable(cx, pass.expose()) {
+    if has_encoding_errors(cx, pass.expose()) {
         cx.note_failure(FailureReason::NotForwarded);
         return Ok(Some(Verdict::default()));
     }

@@ -10,9 +10,9 @@ use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::verdict::{LoginDetail, Verdict};
+use super::check_request::Check;
 use super::offline::OfflineData;
-use super::check_request::{Check};
+use super::verdict::{LoginDetail, Verdict};
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};

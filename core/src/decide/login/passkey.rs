@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::attempt::{LoginInput, check_tokens};
 use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
-use super::verdict::{Verdict};
+use super::verdict::Verdict;
 use crate::audit::reason::FailureReason;
 use crate::base64url;
 use crate::context::{Context, Request};

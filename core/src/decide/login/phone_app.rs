@@ -156,7 +156,7 @@ pub struct Poll {
     pub signature: String,
 }
 
-const NOT_VERIFIED: &str = "Could not verify signature!";
+const INVALID_SIGNATURE_MESSAGE: &str = "Could not verify signature!";
 
 /// Verifies that `text` was signed by the phone paired with the token, and returns the token.
 fn verify_signature(
@@ -169,7 +169,7 @@ fn verify_signature(
     let token = cx.view.token(&serial);
     let token = token.filter(|token| Phone { serial: &serial, token }.has_signed(text, signature));
     // Use one message for both failures, to prevent serial enumeration.
-    token.map(|token| (serial, token)).ok_or_else(|| Refusal::Other(NOT_VERIFIED.to_owned()))
+    token.map(|token| (serial, token)).ok_or_else(|| Refusal::Other(INVALID_SIGNATURE_MESSAGE.to_owned()))
 }
 
 impl Request for Poll {
@@ -241,7 +241,7 @@ impl Request for PrivacyideaPushResponse {
             return Ok(PushResponseResult::default());
         };
         let phone = Phone { serial: &serial, token: &token };
-        if self.has_accepted(&phone) {
+        if self.is_valid_approval(&phone) {
             if !found.record.open {
                 // The phone is retrying after a dropped connection.
                 audit_tokens(cx, std::slice::from_ref(&serial))?;
@@ -273,7 +273,7 @@ impl Request for PrivacyideaPushResponse {
 
 impl PrivacyideaPushResponse {
     /// Returns true if this is a validly signed approval.
-    fn has_accepted(&self, phone: &Phone<'_>) -> bool {
+    fn is_valid_approval(&self, phone: &Phone<'_>) -> bool {
         let text = match &self.answer {
             Some(answer) => format!("{}|{}|{answer}", self.nonce, self.serial),
             None => format!("{}|{}", self.nonce, self.serial),

@@ -1,9 +1,9 @@
 //! RADIUS logins and their responses.
 
-use super::verdict::{LoginDetail, Verdict};
-use super::authorize::{LoginUser};
+use super::authorize::LoginUser;
+use super::check_request::Check;
 use super::idempotency::with_idempotency;
-use super::check_request::{Check};
+use super::verdict::{LoginDetail, Verdict};
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::audit::reason::FailureReason;

@@ -1,21 +1,19 @@
 //! Handles logins by users who have no token.
 
+use super::attempt::accept_with_detail;
+use super::check_request::Check;
 use super::forward_server::try_forward_without_token;
 use super::token_ownership::TokenOwnership;
-use super::check_request::{Check};
-use super::verdict::{Verdict};
-use super::attempt::{accept_with_detail};
+use super::verdict::Verdict;
 use super::{autoassign, autoenroll};
 use crate::audit::reason::FailureReason;
-use crate::decide::pin::{verify_password, is_unreadable};
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, resolver_ref};
+use crate::decide::directory::user::KnownUser;
+use crate::decide::pin::verify_password;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
-use crate::facts::Question;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
-use crate::secret::SecretText;
 
 /// Decides the login of a user who has no token in this realm. The first rule that applies is final.
 pub(crate) fn decide_login(
@@ -129,4 +127,3 @@ pub(super) fn rules_without_token(
     }
     Ok(rules)
 }
-

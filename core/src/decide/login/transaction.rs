@@ -5,15 +5,15 @@
 
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account_status;
-use crate::decide::login::verdict::{UsedToken};
+use crate::decide::login::verdict::UsedToken;
 use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
 use super::attempt::{LoginInput, check_unless_garbled};
-use super::verdict::{LoginDetail, Verdict};
 use super::authorize::{LoginUser, add_detail};
 use super::offline;
-use super::validate::{filter_by_type};
+use super::validate::filter_by_type;
+use super::verdict::{LoginDetail, Verdict};
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
@@ -238,7 +238,7 @@ impl CheckStatus {
             {
                 let mut status = status(&found, token.token_type.stored_name());
                 if self.offline && !found.record.open && found.record.valid {
-                    status.offline = offline::data(cx, user, &serial)?.map(|offline| offline.info);
+                    status.offline = offline::data_for_token(cx, user, &serial)?.map(|offline| offline.info);
                 }
                 responses.push(status);
             }

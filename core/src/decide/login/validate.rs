@@ -5,41 +5,34 @@
 mod by_serial;
 
 use crate::audit::reason::FailureReason;
-use crate::decide::challenge::{ChallengeReply, ChallengedToken, find_by_transaction};
+use crate::decide::challenge::find_by_transaction;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, non_empty, queue_key, tokens_of,
 };
-use crate::decide::messages::compose::NOT_SENT;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use self::by_serial::find_by_serial;
-use super::attempt::{LoginInput, append_audit_detail, check_tokens, trigger, accept_with_detail, check_unless_garbled};
+use super::attempt::{LoginInput, accept_with_detail, check_unless_garbled, trigger};
 use super::auth_cache::CacheSlot;
-use super::verdict::{LoginDetail};
 use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
+pub use super::check_request::Check;
 use super::forward_server::try_forward;
 use super::idempotency::with_idempotency;
-use super::offline::OfflineData;
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::{autoassign, tokenless_user};
-pub use super::check_request::Check;
 pub use super::verdict::{UsedToken, Verdict};
+use super::{autoassign, tokenless_user};
 use crate::context::{Context, Request};
-use crate::decide::auth_context::{AuthContext, CallingStation, LoginSource};
-use crate::decide::pin::is_unreadable;
+use crate::decide::auth_context::{AuthContext, CallingStation};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
-use crate::policy::value::OtpPinMode;
 use crate::record::TokenType;
 use crate::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
-use crate::token::parse_push_prompt;
 use crate::user::{Owner, Serial, TransactionId};
-use crate::user_input::is_garbled;
 
 /// `validate/samlcheck`: a check that also returns the user's attributes.
 #[derive(Clone, Debug, Default)]

@@ -169,7 +169,7 @@ pub fn mail_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<MailText
     })
 }
 
-pub fn call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText, Stop> {
+pub fn voice_call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText, Stop> {
     let mut lookup = |action: &Action<Box<str>>| -> Result<Option<Box<str>>, Stop> {
         Ok(value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty()))
     };
@@ -179,7 +179,7 @@ pub fn call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText
 
 /// Returns the provider for auto-enrollment notifications: the first `email::<provider>` in the policy. Fails if that
 /// provider does not exist.
-pub fn notifier(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<ProviderName>, Stop> {
+pub fn notification_provider(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<ProviderName>, Stop> {
     let Some(raw) = value(cx, &NOTIFY_AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
     let Some(name) = words(&raw).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
     let name = ProviderName::from(name);

@@ -27,7 +27,7 @@ use crate::user::{ProviderName, Serial, TransactionId};
 
 pub const DELIVERY_SECONDS: u64 = 10;
 /// Duration of a node's claim on a message. Must exceed the delivery timeout.
-const CLAIM_SECONDS: u64 = DELIVERY_SECONDS + 3;
+const CLAIM_TTL_SECONDS: u64 = DELIVERY_SECONDS + 3;
 /// Messages older than this are dropped.
 const MESSAGE_TTL_SECONDS: u64 = 120;
 
@@ -105,7 +105,11 @@ pub(crate) fn enqueue(
         content: sealed,
         challenge: (mode == DeliveryMode::BeforeReply).then(|| id.clone()),
         enrolled,
-        claimed_until: if mode == DeliveryMode::BeforeReply { now.plus_seconds(CLAIM_SECONDS) } else { now },
+        claimed_until: if mode == DeliveryMode::BeforeReply {
+            now.plus_seconds(CLAIM_TTL_SECONDS)
+        } else {
+            now
+        },
         expires_at: now.plus_seconds(MESSAGE_TTL_SECONDS),
     };
     cx.view.put(Key::Message(id.clone()), Record::Message(Arc::new(message)));
@@ -155,7 +159,7 @@ pub(crate) fn send_pin_email(
         transaction: id.to_string(),
         wording: MessageBody::Mail(text),
     };
-    let claimed_until = cx.facts.now.plus_seconds(CLAIM_SECONDS);
+    let claimed_until = cx.facts.now.plus_seconds(CLAIM_TTL_SECONDS);
     let message = MessageV1 {
         channel: Channel::Email,
         providers: vec![provider],
@@ -268,7 +272,7 @@ impl Request for ClaimMessage {
         };
         let providers = existing_providers(cx, message.channel, &message.providers);
         let claimed =
-            MessageV1 { claimed_until: cx.facts.now.plus_seconds(CLAIM_SECONDS), ..(*message).clone() };
+            MessageV1 { claimed_until: cx.facts.now.plus_seconds(CLAIM_TTL_SECONDS), ..(*message).clone() };
         cx.view.put(key, Record::Message(Arc::new(claimed)));
         Ok(Some(Box::new(OutgoingMessage {
             id: self.id.clone(),

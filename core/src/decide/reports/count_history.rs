@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::token_counts::{Counts, Tally, TokenStatus, each_token_in_realm, is_in_realm};
+use super::token_counts::{Counts, TokenCounter, TokenStatus, each_token_in_realm, is_in_realm};
 use crate::audit::{HistoryRow, ReportRowV1};
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::local_time;
@@ -115,7 +115,7 @@ fn count(
         return Counts::from([(TokenStatus::TOTAL, total)]);
     }
     let changed: BTreeSet<&str> = changes.iter().map(|change| change.serial.as_str()).collect();
-    let mut tally = Tally::default();
+    let mut tally = TokenCounter::default();
     each_token_in_realm(state, realm, &mut |serial, token| {
         if !changed.contains(serial) {
             tally.add(statuses, token);

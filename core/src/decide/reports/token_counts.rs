@@ -98,12 +98,12 @@ impl TokenStatus {
 pub type Counts = BTreeMap<TokenStatus, u64>;
 
 #[derive(Debug, Default)]
-pub(crate) struct Tally {
+pub(crate) struct TokenCounter {
     tokens: Counts,
     owners: BTreeSet<Owner>,
 }
 
-impl Tally {
+impl TokenCounter {
     pub(crate) fn add(&mut self, statuses: &BTreeSet<TokenStatus>, token: &TokenHead<'_>) {
         for status in statuses {
             if status.users {

@@ -190,7 +190,7 @@ mod tests {
             login: "nightly".to_owned(),
             lowercase_login: None,
             realm: api_key::REALM.to_owned(),
-            resolver: crate::facts::API_KEYS.into(),
+            resolver: crate::facts::API_KEY_RESOLVER_SPEC.into(),
         };
         state.caller.administrator = Some(Administrator { resolver: root().resolver, ..key.clone() });
         assert!(

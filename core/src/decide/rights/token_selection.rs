@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn star_matches_any_sequence_and_nothing_else_is_special() {
+    fn asterisk_is_the_only_wildcard() {
         let table = [
             ("a*c", "abbc", true),
             ("a*c", "ac", true),

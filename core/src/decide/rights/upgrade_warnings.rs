@@ -186,7 +186,7 @@ mod tests {
     const ROOT: [&str; 5] = ["root", "system", "*", "*", "admin"];
 
     #[test]
-    fn unrestricted_administrators_lose_nothing() {
+    fn no_warnings_for_unrestricted_administrators() {
         let users = ["pins", "authentication", "otppin=1", "*", "*"];
         let tokens = ["tokens", "admin", "*", "*", "admin"];
         let read = ["reader", "system", "read", "*", "eve, bob"];

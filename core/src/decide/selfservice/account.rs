@@ -106,7 +106,7 @@ impl OwnToken {
 
 impl Account {
     #[must_use]
-    pub fn may(&self, action: &Action<bool>) -> bool {
+    pub fn is_permitted(&self, action: &Action<bool>) -> bool {
         self.actions.contains(action.name)
     }
 
@@ -126,7 +126,7 @@ impl Account {
     /// Returns true if the user may replace this token with a new one of the same type.
     #[must_use]
     pub fn may_replace(&self, token: &OwnToken) -> bool {
-        token.is_finished() && self.types.contains(&token.token_type) && self.may(&DELETE)
+        token.is_finished() && self.types.contains(&token.token_type) && self.is_permitted(&DELETE)
     }
 
     /// Returns the resolver's phone number or address for this token type, and whether the user may override it.
@@ -151,7 +151,7 @@ impl SelfServiceAction for ShowAccount {
         for definition in definitions(Scope::Selfservice) {
             let (scope, name) = (definition.scope, definition.name);
             match definition.kind {
-                ValueType::Bool => actions.extend(session.may(cx, name)?.then_some(name)),
+                ValueType::Bool => actions.extend(session.is_permitted(cx, name)?.then_some(name)),
                 ValueType::Int => values
                     .extend(named_value::<i64>(cx, scope, name, target)?.map(|number| (name, number.into()))),
                 ValueType::Text | ValueType::Set | ValueType::IntOrDuration => {
@@ -213,9 +213,9 @@ impl SelfServiceAction for ListTokens {
 
 /// `userservice/history`: returns the user whose audit rows the session may view.
 #[derive(Clone, Copy, Debug)]
-pub struct OpenHistory;
+pub struct AuthorizeHistoryView;
 
-impl SelfServiceAction for OpenHistory {
+impl SelfServiceAction for AuthorizeHistoryView {
     type Reply = KnownUser;
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<KnownUser, Stop> {

@@ -90,7 +90,7 @@ impl SelfServiceAction for ChangeToken {
             false => vec![session.token(cx, self.serial.as_deref())?],
         };
         if needs_factor {
-            session.require_fresh(cx)?;
+            session.require_recent_mfa(cx)?;
         }
         let mut changed = Vec::new();
         for (serial, token) in tokens {
@@ -124,7 +124,7 @@ impl ChangeToken {
             Change::Disable => change_token(cx, serial, |token| token.active = false),
             Change::Block => {
                 change_token(cx, serial, |token| token.active = false);
-                session.end_others(cx);
+                session.end_other_sessions(cx);
                 cx.note("reported as lost");
             }
             Change::Delete => remove_token(cx, serial),
@@ -165,7 +165,7 @@ impl ChangeToken {
                 if !token.active || !resync(cx, serial, first, second)? {
                     return Ok(false);
                 }
-                if session.may(cx, RESET.name)? {
+                if session.is_permitted(cx, RESET.name)? {
                     clear_failures(cx, serial);
                 }
             }

@@ -33,7 +33,7 @@ impl SelfServiceAction for ClaimToken {
         let (serial, user) =
             (Serial::from(required(self.serial.as_deref(), "serial")?.trim()), &session.user);
         cx.audit.serial = serial.as_str().into();
-        session.require_fresh(cx)?;
+        session.require_recent_mfa(cx)?;
         let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
         if !token.realms.is_empty() && !token.realms.contains(&user.realm) {
             return Err(Refusal::TokenInOtherRealm.into());

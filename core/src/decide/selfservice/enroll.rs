@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::rights;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, non_empty};
-use crate::decide::login::autoenroll::may_finish;
+use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::validate::UsedToken;
 use crate::decide::messages::notifications::{TokenEvent, notify_owner};
 use crate::decide::policy_lookup::{PolicyTarget, value};
@@ -69,7 +69,7 @@ impl SelfServiceAction for EnrollmentStep {
             Self::Renew(serial) => {
                 let (serial, _) = pending_token(cx, session, serial.as_deref())?;
                 if session.record.stage != SessionStage::Invited {
-                    session.require_fresh(cx)?;
+                    session.require_recent_mfa(cx)?;
                 }
                 pending::renew(cx, &session.user, &serial)?
             }
@@ -110,7 +110,7 @@ impl SelfServiceAction for FollowLink {
         let pending_token = session.tokens(cx)?.pop().filter(|_| session.kind == SessionKind::Link);
         let (serial, token) = pending_token.ok_or(Refusal::NoSession)?;
         // This link was obtained with only a password, so reject it if the user has since enrolled a second factor.
-        if EnrollmentOrigin::Login.is_origin_of(&token) && !may_finish(cx, &session.user)? {
+        if EnrollmentOrigin::Login.is_origin_of(&token) && !may_complete_enrollment(cx, &session.user)? {
             return Err(Refusal::NoSession.into());
         }
         UsedToken::record(cx, &serial, token.token_type);
@@ -137,14 +137,14 @@ fn pending_token(
                 Refusal::MissingParameter("serial of a FIDO2 token that is not registered yet").into()
             );
         }
-        session.require_fresh(cx)?;
+        session.require_recent_mfa(cx)?;
     }
     Ok((serial, token))
 }
 
 fn enroll(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<EnrolledToken, Stop> {
     let mut init = sanitize_params(cx, session, params)?;
-    if params.pin.is_none() && session.may(cx, SET_OTP_PIN.name)? {
+    if params.pin.is_none() && session.is_permitted(cx, SET_OTP_PIN.name)? {
         return Err(Refusal::NotAllowed(
             "The policy settings do not allow you to enroll a token without a PIN".to_owned(),
         )
@@ -226,7 +226,7 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
     let (token_type, params) = (params.requested_type()?, params.clone());
     cx.audit.token_type = token_type.stored_name().into();
     session.require(cx, &rights::enroll_action(token_type))?;
-    session.require_fresh(cx)?;
+    session.require_recent_mfa(cx)?;
     pending::discard(cx, &session.user, &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login])?;
     let mut init = Init {
         token_type: params.token_type,
@@ -317,12 +317,12 @@ fn activate_ocra(
     serial: Option<&str>,
     code: Option<&SecretText>,
 ) -> Result<EnrolledToken, Stop> {
-    if !session.may(cx, ACTIVATE_QR2.name)? {
+    if !session.is_permitted(cx, ACTIVATE_QR2.name)? {
         session.require(cx, ACTIVATE_OCRA2.name)?;
     }
     let (serial, _) = session.token(cx, serial)?;
     let activation_code = Some(code.ok_or(Refusal::MissingParameter("activationcode"))?.clone());
-    session.require_fresh(cx)?;
+    session.require_recent_mfa(cx)?;
     let init = Init { ocra: OcraParams { activation_code, ..OcraParams::default() }, ..Init::default() };
     let configuration = cx.view.configuration();
     let mut draft = init.draft(cx, TokenType::Ocra2, &serial, &configuration.settings)?;

@@ -35,7 +35,7 @@ pub struct PinRule {
     pub groups: String,
     /// Whether every listed class is required, rather than at least one.
     pub requires_all: bool,
-    pub forbids_others: bool,
+    pub forbids_other_classes: bool,
 }
 
 impl PinRule {
@@ -47,7 +47,7 @@ impl PinRule {
             max_length: length(value(cx, &OTP_PIN_MAX_LENGTH, target)?),
             groups: "cnso".chars().filter(|group| contents.contains(*group)).collect(),
             requires_all: !contents.starts_with('+'),
-            forbids_others: contents.starts_with(['+', '-']),
+            forbids_other_classes: contents.starts_with(['+', '-']),
         })
     }
 
@@ -68,7 +68,8 @@ impl PinRule {
             return Ok(());
         }
         let found = char_classes(settings, &pin)?;
-        if let Some(other) = found.iter().find(|group| self.forbids_others && !self.groups.contains(**group))
+        if let Some(other) =
+            found.iter().find(|group| self.forbids_other_classes && !self.groups.contains(**group))
         {
             return invalid(format!("the PIN must not contain {}", name(*other)));
         }
@@ -106,7 +107,7 @@ const fn name(group: char) -> &'static str {
 
 /// Returns true if the user may set a PIN and logins require it.
 pub(super) fn can_choose_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
-    Ok(session.may(cx, SET_OTP_PIN.name)?
+    Ok(session.is_permitted(cx, SET_OTP_PIN.name)?
         && value(cx, &OTPPIN, session.policy_subject())?.unwrap_or_default() == OtpPinMode::TokenPin)
 }
 

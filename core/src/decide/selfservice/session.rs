@@ -6,7 +6,7 @@ use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
-use crate::decide::login::autoenroll::may_finish;
+use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
 use crate::decide::policy_lookup::{PolicyTarget, value};
@@ -23,7 +23,7 @@ use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
 /// Default time after verifying a second factor during which step-up authentication is not required.
-const FRESH_SECONDS: u64 = 300;
+const STEP_UP_GRACE_SECONDS: u64 = 300;
 
 #[derive(Clone, Debug)]
 pub struct SessionCredential {
@@ -128,7 +128,7 @@ impl Session {
     }
 
     /// Ends the user's other sessions. Enrollment links stay valid, because the helpdesk may have just sent one.
-    pub(super) fn end_others(&self, cx: &mut Context<'_>) {
+    pub(super) fn end_other_sessions(&self, cx: &mut Context<'_>) {
         for (key, other) in sessions::list_by_owner(cx, &self.record.owner) {
             if key != self.key && other.stage != SessionStage::Invited {
                 cx.view.delete(key);
@@ -139,7 +139,7 @@ impl Session {
     /// Rotates the session secret, invalidating the old one.
     pub(super) fn reissue(&self, cx: &mut Context<'_>) -> Result<IssuedSession, Refusal> {
         self.end(cx);
-        let seconds = cx.view.configuration().settings.selfservice_seconds();
+        let seconds = cx.view.configuration().settings.selfservice_session_seconds();
         let record = SessionV1 { expires_at: cx.facts.now.plus_seconds(seconds), ..self.record.clone() };
         sessions::issue(cx, self.kind, record)
     }
@@ -152,12 +152,12 @@ impl Session {
         AuthContext::direct(cx, self.kind.entry(), Some(&self.user))
     }
 
-    pub(super) fn may(&self, cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
+    pub(super) fn is_permitted(&self, cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
         allows(cx, self.policy_subject(), action)
     }
 
     pub(super) fn require(&self, cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {
-        if self.may(cx, action)? {
+        if self.is_permitted(cx, action)? {
             return Ok(());
         }
         Err(Refusal::NotAllowed(format!(
@@ -226,8 +226,8 @@ impl Session {
             }
             Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0)) => return Ok(false),
             // An action without a value is parsed as 1.
-            None | Some(IntOrDuration::Int(1)) => FRESH_SECONDS,
-            Some(IntOrDuration::Int(seconds)) => u64::try_from(seconds).unwrap_or(FRESH_SECONDS),
+            None | Some(IntOrDuration::Int(1)) => STEP_UP_GRACE_SECONDS,
+            Some(IntOrDuration::Int(seconds)) => u64::try_from(seconds).unwrap_or(STEP_UP_GRACE_SECONDS),
             Some(IntOrDuration::Seconds(seconds)) => seconds,
         };
         if self.record.confirmed_at.is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
@@ -242,12 +242,16 @@ impl Session {
             return Ok(());
         }
         if EnrollmentOrigin::Login.is_origin_of(token) {
-            return if may_finish(cx, &self.user)? { Ok(()) } else { Err(Refusal::StaleFactor.into()) };
+            return if may_complete_enrollment(cx, &self.user)? {
+                Ok(())
+            } else {
+                Err(Refusal::StaleFactor.into())
+            };
         }
-        self.require_fresh(cx)
+        self.require_recent_mfa(cx)
     }
 
-    pub(super) fn require_fresh(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+    pub(super) fn require_recent_mfa(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if self.needs_step_up(cx)? { Err(Refusal::StaleFactor.into()) } else { Ok(()) }
     }
 }

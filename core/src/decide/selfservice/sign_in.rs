@@ -9,9 +9,9 @@ use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, iden
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
-use crate::decide::pin::verify_password;
 use crate::decide::login::validate::Check;
 use crate::decide::login::without_pin;
+use crate::decide::pin::verify_password;
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
@@ -53,7 +53,7 @@ impl Request for SignIn {
     type Reply = Option<(IssuedSession, SessionStage)>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        sessions::require_level(cx)?;
+        sessions::require_session_support(cx)?;
         let entry = self.kind.entry();
         let outcome = match &self.credentials {
             Credentials::Password(fields) => fields.authenticate(cx, entry, false)?,
@@ -66,7 +66,7 @@ impl Request for SignIn {
         let Some((user, level)) = outcome else { return Ok(None) };
         let stage =
             if level == AuthLevel::AwaitingFactor { SessionStage::Password } else { SessionStage::Complete };
-        let seconds = cx.view.configuration().settings.selfservice_seconds();
+        let seconds = cx.view.configuration().settings.selfservice_session_seconds();
         let confirmed_at = (level == AuthLevel::SecondFactor).then_some(cx.facts.now);
         let session = SessionV1 { confirmed_at, ..sessions::new(cx, &user, stage, seconds) };
         Ok(Some((sessions::issue(cx, self.kind, session)?, stage)))

@@ -10,10 +10,10 @@ use crate::context::Context;
 use crate::decide::challenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::challenge::{ChallengeReply, StoredChallenge, TokenToChallenge};
+use crate::decide::login::attempt::accept_with_detail;
 use crate::decide::login::forward_server::try_forward_without_token;
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
-use crate::decide::login::attempt::{accept_with_detail};
 use crate::decide::login::without_pin;
 use crate::decide::selfservice::account::unusable_reason;
 use crate::decide::selfservice::pin_rule::set_first_pin;
@@ -143,7 +143,7 @@ impl SelfServiceAction for VerifyFactor {
             VerifyStep::Answer(submitted) => {
                 self.check_response(cx, session, &tokens, submitted, transaction)?
             }
-            VerifyStep::Collect => collect(cx, session, &tokens, transaction)?,
+            VerifyStep::Collect => collect_phone_response(cx, session, &tokens, transaction)?,
         };
         let mut outcome = VerifyOutcome { accepted: verdict.accepted, ..VerifyOutcome::default() };
         if let [(serial, token)] = tokens.as_slice() {
@@ -228,7 +228,7 @@ impl VerifyFactor {
             // Anyone who knows the serial can pair LinOTP's app, so activation is the step that adds a login method.
             (VerifyPurpose::Activate | VerifyPurpose::Test, Some(right)) if is_unfinished => {
                 session.require(cx, right)?;
-                session.require_fresh(cx)
+                session.require_recent_mfa(cx)
             }
             (VerifyPurpose::Activate, Some(right)) => session.require(cx, right),
             (VerifyPurpose::Activate | VerifyPurpose::FinishOcra, _) => Err(unsupported.into()),
@@ -328,7 +328,7 @@ fn challenges(
 }
 
 /// Accepts if a phone has confirmed the transaction.
-fn collect(
+fn collect_phone_response(
     cx: &mut Context<'_>,
     session: &Session,
     tokens: &Tokens,
@@ -409,7 +409,8 @@ impl SelfServiceAction for PollChallenges {
                     && requested == own_id
                     && responds_out_of_band(without_pin::effective_token(cx, &token).token_type);
                 if self.offline && is_answered {
-                    let data = crate::decide::login::offline::data(cx, Some(&session.user), &serial)?;
+                    let data =
+                        crate::decide::login::offline::data_for_token(cx, Some(&session.user), &serial)?;
                     status.offline = data.map(|data| data.info);
                 }
                 result.challenges.push(status);

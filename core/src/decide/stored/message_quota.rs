@@ -9,10 +9,10 @@ use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
 /// Rate limit window for push prompts.
-const PROMPT_SECONDS: u64 = 15 * 60;
+const PUSH_WINDOW_SECONDS: u64 = 15 * 60;
 
 /// Rate limit window for messages and notices.
-const MESSAGE_SECONDS: u64 = 3600;
+const MESSAGE_WINDOW_SECONDS: u64 = 3600;
 
 /// Maximum number of notification emails per user and window.
 const NOTICES_MAX: usize = 30;
@@ -50,10 +50,12 @@ impl Quota {
         let settings = &configuration.settings;
         let (times, seconds, limit, name): (&mut Vec<UnixMillis>, _, _, _) = match kind {
             QuotaKind::Prompt => {
-                (&mut quota.prompts, PROMPT_SECONDS, settings.push_prompts_max(), "push prompts")
+                (&mut quota.prompts, PUSH_WINDOW_SECONDS, settings.push_prompts_max(), "push prompts")
             }
-            QuotaKind::Message => (&mut quota.messages, MESSAGE_SECONDS, settings.messages_max(), "messages"),
-            QuotaKind::Notice => (&mut quota.notices, MESSAGE_SECONDS, NOTICES_MAX, "notices"),
+            QuotaKind::Message => {
+                (&mut quota.messages, MESSAGE_WINDOW_SECONDS, settings.messages_max(), "messages")
+            }
+            QuotaKind::Notice => (&mut quota.notices, MESSAGE_WINDOW_SECONDS, NOTICES_MAX, "notices"),
         };
         times.retain(|at| now < at.plus_seconds(seconds));
         if times.len() >= limit {

@@ -70,7 +70,7 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, secon
 }
 
 /// Fails unless every cluster member can read session records.
-pub(crate) fn require_level(cx: &mut Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn require_session_support(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if format_level(cx) < SESSIONS_LEVEL {
         return Err(Refusal::Other(
             "self-service will be available once all nodes run this version".to_owned(),
@@ -85,7 +85,7 @@ pub(crate) fn issue(
     kind: SessionKind,
     session: SessionV1,
 ) -> Result<IssuedSession, Refusal> {
-    require_level(cx)?;
+    require_session_support(cx)?;
     let mut others = list_by_owner(cx, &session.owner);
     others.retain(|(_, other)| other.stage == session.stage);
     others.sort_by_key(|(_, other)| std::cmp::Reverse(other.expires_at));

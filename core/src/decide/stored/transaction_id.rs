@@ -20,7 +20,7 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<Transact
         return Err(Refusal::Other(text));
     }
     for _ in 0..TRIES_MAX {
-        let id = digits(&mut cx.random, configured - suffix_len);
+        let id = random_numeric_id(&mut cx.random, configured - suffix_len);
         let unused = cx.view.get(&Key::Challenge(id.clone())).is_none()
             && cx.view.index(&IndexKey::ChallengesOfTransaction(id.clone())).is_empty();
         if unused {
@@ -30,7 +30,7 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<Transact
     Err(Refusal::Other("failed to find an unused transaction id".to_owned()))
 }
 
-fn digits(random: &mut Random, length: u32) -> TransactionId {
+fn random_numeric_id(random: &mut Random, length: u32) -> TransactionId {
     let digit =
         |random: &mut Random, from: u32| char::from_digit(from + random.below(10 - from), 10).unwrap_or('1');
     let first = digit(random, 1);

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn the_anchor_only_moves_forward_and_the_removal_is_audited() {
+    fn history_trimming_is_monotonic_and_audited() {
         let mut state = TestState::new();
         assert_eq!(state.run(&TrimHistory { number: 9, hash: [9; 32] }), Ok(true));
         assert_eq!(state.run(&TrimHistory { number: 9, hash: [8; 32] }), Ok(false));

@@ -7,7 +7,7 @@ use super::subscription::{installed_license, license_problem};
 use crate::context::{Context, Request};
 use crate::decide::directory::search_users;
 use crate::decide::reports::token_counts::{
-    Counts, Tally, TokenStatus, each_token, each_token_in_realm, is_in_realm,
+    Counts, TokenCounter, TokenStatus, each_token, each_token_in_realm, is_in_realm,
 };
 use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
@@ -60,9 +60,9 @@ impl Request for CountTokens {
         let realms = visible_realms(cx, &TOKENS, &self.realms)?;
         let mut requested = parse_statuses(&self.status)?;
         requested.extend([TokenStatus::TOTAL, TokenStatus::USERS]);
-        let mut summary = Tally::default();
-        let mut tallies: Vec<(RealmName, Tally)> =
-            realms.into_iter().map(|realm| (realm, Tally::default())).collect();
+        let mut summary = TokenCounter::default();
+        let mut tallies: Vec<(RealmName, TokenCounter)> =
+            realms.into_iter().map(|realm| (realm, TokenCounter::default())).collect();
         each_token(cx.view.unrecorded(), &mut |_, token| {
             let mut counted = false;
             for (realm, tally) in &mut tallies {

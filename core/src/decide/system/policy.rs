@@ -109,7 +109,7 @@ impl Writer {
     }
 
     /// Returns all policies except `name`, including pending changes.
-    fn others<'a>(&'a self, name: &'a PolicyName) -> impl Iterator<Item = &'a Policy> {
+    fn other_policies<'a>(&'a self, name: &'a PolicyName) -> impl Iterator<Item = &'a Policy> {
         let unchanged = self
             .configuration
             .policies
@@ -166,7 +166,7 @@ impl Writer {
     }
 
     fn check_lockout(&self, name: &PolicyName, policy: &Policy, remains: bool) -> Result<(), Refusal> {
-        match lockout_risk(self.others(name), policy, remains) {
+        match lockout_risk(self.other_policies(name), policy, remains) {
             None => Ok(()),
             Some(reason) => Err(Refusal::Other(format!(
                 "policy {name}: administrators might lock themselves out: {reason}; send enforce=true to apply the \

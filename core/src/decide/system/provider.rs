@@ -20,7 +20,7 @@ use crate::fields::secret_masking::{mask, unmask};
 use crate::message::provider_class::ProviderClass;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, ProviderV1, Record, SettingV1, SettingValue};
-use crate::sealed_fields::{managed_context, provider_context};
+use crate::sealed_fields::{provider_context, provider_password_context};
 use crate::secret::{Purpose, Sealed, SecretText, constant_time_eq};
 use crate::user::{ProviderName, SettingKey};
 
@@ -105,7 +105,7 @@ impl ProviderParams {
             return Ok(None);
         };
         if let Some(password) = &stored.managed {
-            let seal_context = managed_context(&provider_context(channel, &name));
+            let seal_context = provider_password_context(&provider_context(channel, &name));
             let opened = cx.facts.keyring.open(Purpose::Provider, &seal_context, password)?;
             let sent = self.managed.as_ref().map(|sent| sent.expose().as_bytes()).unwrap_or_default();
             if !constant_time_eq(sent, &opened) {
@@ -155,7 +155,7 @@ impl SetProvider {
         let config = self.config(before.as_deref().map(Vec::as_slice))?;
         let config = seal(cx, &seal_context, config.expose())?;
         let managed = match self.params.managed.as_ref().filter(|password| !password.expose().is_empty()) {
-            Some(password) => Some(seal(cx, &managed_context(&seal_context), password.expose())?),
+            Some(password) => Some(seal(cx, &provider_password_context(&seal_context), password.expose())?),
             None => None,
         };
         Ok(ProviderV1 { class: class.into(), timeout: timeout.trim().into(), config, managed })

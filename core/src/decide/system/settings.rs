@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn bulk_replies_name_every_parameter_and_mask_secrets() {
+    fn bulk_reply_lists_all_parameters_and_masks_secrets() {
         let mut state = TestState::new();
         let request = bulk(&[
             ("DefaultOtpLen", "8"),
@@ -509,7 +509,7 @@ mod tests {
     }
 
     #[test]
-    fn reserved_key_errors_name_the_call_to_use() {
+    fn reserved_key_error_suggests_the_correct_endpoint() {
         let mut state = TestState::new();
         state.set("sql_data_model_version", "4.0.0.0");
         for (key, named) in [

@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_signature_is_verified_if_there_is_a_key() {
+    fn signature_is_verified_if_a_public_key_is_configured() {
         let mut state = TestState::with_users();
         state.set(PUBLIC_KEY, "key");
         let license = License::parse(&file("expire=never")).unwrap();

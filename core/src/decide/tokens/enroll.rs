@@ -11,7 +11,7 @@ use super::verify_enrollment;
 use crate::context::{Context, Request, format_level};
 use crate::decide::directory::user::{KnownUser, identify, queue_key};
 use crate::decide::pin::store_device_pin;
-use crate::decide::rights::{GrantedRealms, require_init};
+use crate::decide::rights::{GrantedRealms, require_enroll_permission};
 use crate::decide::usage::limits::scope_paths;
 use crate::decide::usage::lockout;
 use crate::decision::{Refusal, Stop};
@@ -54,7 +54,8 @@ impl Request for Init {
         let serial = self.serial(cx, token_type)?;
         cx.audit.serial = serial.as_str().into();
         let existing = cx.view.token(&serial);
-        let granted = require_init(cx, token_type, &self.user, &identified, existing.as_deref())?;
+        let granted =
+            require_enroll_permission(cx, token_type, &self.user, &identified, existing.as_deref())?;
         self.enroll(cx, (&serial, token_type), identified.new_owner()?.as_ref(), &granted)
     }
 }
@@ -131,7 +132,7 @@ impl Init {
         self.set_common_fields(&mut draft.token)?;
         draft.token.realms = self.realms(cx, user, granted);
         let action = admin::init(token_type.name());
-        granted.check_realmless(&action, &draft.token.realms)?;
+        granted.check_empty_realm_list(&action, &draft.token.realms)?;
         if let Some(existing) = existing {
             granted.check_move(&action, existing, &draft.token.realms)?;
         }

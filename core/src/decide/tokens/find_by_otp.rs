@@ -19,7 +19,7 @@ use crate::user::{RealmName, ResolverSpec, Serial};
 
 /// Number of upcoming OTPs compared per token.
 const WINDOW: u32 = 10;
-const LOOKUP_WINDOW: &str = "24h";
+const DEFAULT_LOOKUP_WINDOW: &str = "24h";
 /// Maximum lookup window in seconds: 31 days, or 89,280 time steps.
 const LOOKUP_WINDOW_MAX: u64 = 31 * 86_400;
 
@@ -155,7 +155,8 @@ impl Request for TotpLookup {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let otp = self.otp.as_ref().filter(|otp| !otp.expose().is_empty());
         let otp = otp.ok_or(Refusal::MissingParameter("otp"))?;
-        let window = self.window.as_deref().filter(|window| !window.is_empty()).unwrap_or(LOOKUP_WINDOW);
+        let window =
+            self.window.as_deref().filter(|window| !window.is_empty()).unwrap_or(DEFAULT_LOOKUP_WINDOW);
         let invalid = |problem: &str| Refusal::invalid("window", problem);
         let window = parse_duration(window).ok_or_else(|| invalid("expected a duration such as 2h"))?;
         if window > LOOKUP_WINDOW_MAX {

@@ -49,7 +49,7 @@ impl Request for GetOtp {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<GetOtpReply, Stop> {
-        require_active(cx)?;
+        require_getotp_enabled(cx)?;
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, &admin::GETOTP, &self.selection, &selected)?;
         let mut serials = selected.serials;
@@ -105,7 +105,7 @@ impl Request for GetOtps {
     type Reply = OtpList;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<OtpList, Stop> {
-        require_active(cx)?;
+        require_getotp_enabled(cx)?;
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let requested = self.count.filter(|count| *count > 0);
         let requested = requested.ok_or_else(|| Refusal::Other("No count specified".to_owned()))?;
@@ -121,7 +121,7 @@ impl Request for GetOtps {
 }
 
 /// Requires the setting `linotpGetotp.active`, which is off by default.
-fn require_active(cx: &mut Context<'_>) -> Result<(), Refusal> {
+fn require_getotp_enabled(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if cx.view.configuration().settings.allows_otp_retrieval() {
         return Ok(());
     }

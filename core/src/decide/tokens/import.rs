@@ -190,7 +190,8 @@ impl ImportBatch {
         let params = UserParams { realm: realm.map(ToString::to_string), ..UserParams::default() };
         let policy_scope = EnrollmentScope::of(cx, user, &params);
         let owner = user.map(|user| &user.owner);
-        let active_in = realm.filter(|realm| self.enable && !is_counted(stored.as_deref(), realm));
+        let active_in =
+            realm.filter(|realm| self.enable && !counts_toward_realm_limit(stored.as_deref(), realm));
         limits.add(
             cx,
             &IncomingToken {
@@ -233,7 +234,7 @@ fn set_pin(
 }
 
 /// Returns true if the realm's limit (`tokencount`) already counts this token.
-fn is_counted(stored: Option<&TokenV1>, realm: &RealmName) -> bool {
+fn counts_toward_realm_limit(stored: Option<&TokenV1>, realm: &RealmName) -> bool {
     stored.is_some_and(|stored| stored.active && stored.realms.contains(realm))
 }
 

@@ -5,7 +5,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, identify};
 use crate::decide::messages::notifications::link_email;
 use crate::decide::messages::outbox::{DeliveryMode, enqueue};
-use crate::decide::rights::require_init;
+use crate::decide::rights::require_enroll_permission;
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::stored::transaction_id::fresh_id;
@@ -58,7 +58,7 @@ impl Request for Invite {
         token.seed = SeedSource { provided: None, generate: true };
         let token_type = token.requested_type()?;
         let identified = identify(cx, &token.user)?;
-        require_init(cx, token_type, &token.user, &identified, None)?;
+        require_enroll_permission(cx, token_type, &token.user, &identified, None)?;
         if !TYPES.contains(&token_type) {
             return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
         }

@@ -5,7 +5,10 @@ use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::{Refusal, Stop, required};
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::enrollment_policies::{EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, random_pin, stored_pin, check_enable_limits};
+use super::enrollment_policies::{
+    EnrollmentScope, PinStorage, check_enable_limits, check_owner_limits, check_realm_limits, random_pin,
+    stored_pin,
+};
 use super::revocation::user::block;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::verify_enrollment::activate;
@@ -338,7 +341,7 @@ const fn device_pin_right(token_type: TokenType) -> Option<&'static Action<bool>
 }
 
 /// Returns true if smart card PINs are stored with the token.
-fn has_card(token: &TokenV1) -> bool {
+fn has_smart_card_pins(token: &TokenV1) -> bool {
     token.token_type == TokenType::Hmac && token.user_pin.is_some()
 }
 
@@ -362,7 +365,7 @@ impl Request for SetPin {
         let user_pin = self.pins.user.as_ref();
         token.user_pin = Some(if token.token_type.rules().profile().has_device_pin {
             store_device_pin(cx, &serial, user_pin.ok_or(Refusal::MissingParameter("userpin"))?)?
-        } else if has_card(&token) {
+        } else if has_smart_card_pins(&token) {
             self.pins.clone().store(cx, &serial, &token)?
         } else {
             let token_type = token.token_type.name();

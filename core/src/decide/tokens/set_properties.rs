@@ -445,7 +445,7 @@ mod tests {
 
     /// `Count = floor(Count * oldStep / newStep)`; 1001 steps of 30 s are 500 whole steps of 60 s.
     #[test]
-    fn time_step_needs_one_exact_totp_token() {
+    fn changing_time_step_requires_an_exact_serial() {
         let mut state = state();
         assert_eq!(state.run(&set("T1", &[("timestep", "60")])), Ok(vec![("timeStep", 1)]));
         assert_eq!(state.usage("T1").next_counter, 500);

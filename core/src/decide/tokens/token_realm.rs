@@ -42,7 +42,7 @@ impl Request for SetTokenRealms {
         if let Some(realm) = token.realms.iter().chain(&realms).find(|realm| !granted.has_realm(realm)) {
             return Err(denied(admin::MANAGE_TOKEN.name, &format!("realm {realm}")));
         }
-        granted.check_realmless(admin::MANAGE_TOKEN.name, &realms)?;
+        granted.check_empty_realm_list(admin::MANAGE_TOKEN.name, &realms)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
         cx.audit.realm = names.join(",").into();
@@ -64,7 +64,7 @@ mod tests {
     use crate::decide::fixtures::{add_policy, add_token, root};
     use crate::test_state::TestState;
 
-    fn realms(serial: &str, realms: &str) -> SetTokenRealms {
+    fn set_realms_request(serial: &str, realms: &str) -> SetTokenRealms {
         SetTokenRealms { serial: Some(serial.to_owned()), realms: Some(realms.to_owned()) }
     }
 
@@ -83,12 +83,12 @@ mod tests {
     #[test]
     fn realms_are_replaced() {
         let mut state = state();
-        assert_eq!(state.run(&realms("A1", "LAB, corp,nowhere")), Ok(()));
+        assert_eq!(state.run(&set_realms_request("A1", "LAB, corp,nowhere")), Ok(()));
         check(&state, &["corp", "lab"]);
-        assert_eq!(state.run(&realms("A1", "")), Ok(()));
+        assert_eq!(state.run(&set_realms_request("A1", "")), Ok(()));
         check(&state, &[]);
-        assert_eq!(state.run(&realms("X", "lab")), Err(Refusal::UnknownSerial("X".into())));
-        let missing = SetTokenRealms { realms: None, ..realms("A1", "") };
+        assert_eq!(state.run(&set_realms_request("X", "lab")), Err(Refusal::UnknownSerial("X".into())));
+        let missing = SetTokenRealms { realms: None, ..set_realms_request("A1", "") };
         assert_eq!(state.run(&missing), Err(Refusal::MissingParameter("realms")));
     }
 
@@ -98,15 +98,15 @@ mod tests {
         state.caller.administrator = Some(root());
         add_policy(&mut state, "p", "admin", "manageToken", "corp");
         let is_denied = |result| matches!(result, Err(Refusal::NotAllowed(_)));
-        assert!(is_denied(state.run(&realms("A1", "corp,lab"))));
-        assert_eq!(state.run(&realms("A1", "corp")), Ok(()));
+        assert!(is_denied(state.run(&set_realms_request("A1", "corp,lab"))));
+        assert_eq!(state.run(&set_realms_request("A1", "corp")), Ok(()));
         add_policy(&mut state, "p", "admin", "manageToken", "lab");
-        assert!(is_denied(state.run(&realms("A1", "lab"))));
+        assert!(is_denied(state.run(&set_realms_request("A1", "lab"))));
         add_policy(&mut state, "p", "admin", "manageToken", "corp, lab");
-        assert_eq!(state.run(&realms("A1", "lab")), Ok(()));
+        assert_eq!(state.run(&set_realms_request("A1", "lab")), Ok(()));
         add_token(&mut state, "A1", None, &[]);
         assert!(
-            is_denied(state.run(&realms("A1", "lab"))),
+            is_denied(state.run(&set_realms_request("A1", "lab"))),
             "a token without a realm requires permission in all realms"
         );
     }

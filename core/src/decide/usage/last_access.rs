@@ -8,7 +8,7 @@ use crate::time::{DateTime, UnixMillis};
 /// The setting is a boolean or a strftime format. A format truncates the time, as if it had been formatted and parsed
 /// back. An invalid format, or one without the year, records nothing.
 #[must_use]
-pub(crate) fn timestamp(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> {
+pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> {
     match settings.last_access() {
         LastAccess::Off => None,
         LastAccess::Exact => Some(UnixMillis::from_seconds(now.seconds())),
@@ -107,7 +107,7 @@ mod tests {
         let value = SettingValue::Plain(setting.into());
         let entry = SettingV1 { value, kind: "".into(), description: "".into() };
         settings.insert(SettingKey::from("token.last_access"), Arc::new(entry));
-        let recorded = timestamp(&settings, UnixMillis(1_795_293_016_789));
+        let recorded = access_time_to_record(&settings, UnixMillis(1_795_293_016_789));
         assert_eq!(recorded, expected.map(UnixMillis::from_seconds), "{setting}");
     }
 
@@ -119,7 +119,7 @@ mod tests {
         for off in ["", "false", "False", "0", "no", "off"] {
             check(off, None);
         }
-        assert_eq!(timestamp(&Settings::default(), UnixMillis(1)), None);
+        assert_eq!(access_time_to_record(&Settings::default(), UnixMillis(1)), None);
     }
 
     #[test]

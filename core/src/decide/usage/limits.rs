@@ -84,7 +84,7 @@ pub fn find_unusable_reason(
     if !is_in_scope(&token.info, context.entry.token_scope())? {
         return Ok(Some(UnusableReason::OutOfScope));
     }
-    if date(&token.info, "validity_period_start")?.is_some_and(|start| context.now < start) {
+    if read_date(&token.info, "validity_period_start")?.is_some_and(|start| context.now < start) {
         return Ok(Some(UnusableReason::NotYetValid));
     }
     find_exceeded_limit(token, usage, context.now)
@@ -104,7 +104,7 @@ fn find_exceeded_limit(
     if reached(limits.successes, usage.count_auth_success) {
         return Ok(Some(UnusableReason::SuccessCountExceeded));
     }
-    let expired = date(&token.info, "validity_period_end")?.is_some_and(|end| now > end);
+    let expired = read_date(&token.info, "validity_period_end")?.is_some_and(|end| now > end);
     Ok(expired.then_some(UnusableReason::Expired))
 }
 
@@ -146,7 +146,7 @@ pub fn increment(counter: &mut Option<u32>) {
     *counter = Some(counter.unwrap_or(0).saturating_add(1));
 }
 
-fn date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InvalidTokenInfo> {
+fn read_date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InvalidTokenInfo> {
     let error = InvalidTokenInfo { key, expected: "a date in the form DD/MM/YY HH:MM" };
     match info.get(key) {
         None => Ok(None),
@@ -204,8 +204,8 @@ mod tests {
     }
 
     #[test]
-    fn unreadable_dates_are_an_error_not_unlimited() {
-        let read = |value: InfoValue| date(&TokenInfo::from([("k".into(), value)]), "k");
+    fn invalid_validity_date_is_an_error() {
+        let read = |value: InfoValue| read_date(&TokenInfo::from([("k".into(), value)]), "k");
         assert_eq!(read(InfoValue::Text("".into())), Ok(None));
         assert_eq!(
             read(InfoValue::Text("21/11/26 20:30".into())),

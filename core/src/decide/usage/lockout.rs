@@ -48,7 +48,7 @@ impl Lock {
         if effective_fail_count(limit, usage, now) < limit {
             return Self::Unlocked;
         }
-        match end(limit, usage) {
+        match stored_expiry(limit, usage) {
             Some(end) => Self::Until(end),
             None => Self::UntilReset,
         }
@@ -66,16 +66,16 @@ impl Lock {
 /// Returns the effective fail counter. Once a lock has expired, it is a few attempts below the limit.
 #[must_use]
 pub fn effective_fail_count(limit: u32, usage: &UsageV1, now: UnixMillis) -> u32 {
-    let has_ended = usage.fail_count >= limit && end(limit, usage).is_some_and(|end| end <= now);
+    let has_ended = usage.fail_count >= limit && stored_expiry(limit, usage).is_some_and(|end| end <= now);
     if has_ended { limit.saturating_sub(TRIES_AFTER_LOCK) } else { usage.fail_count }
 }
 
 /// Returns the stored expiry. A limit of zero locks the token permanently, regardless of any earlier expiry.
-fn end(limit: u32, usage: &UsageV1) -> Option<UnixMillis> {
-    if limit == 0 { None } else { number(&usage.info, EXPIRY_KEY).map(UnixMillis) }
+fn stored_expiry(limit: u32, usage: &UsageV1) -> Option<UnixMillis> {
+    if limit == 0 { None } else { get_number(&usage.info, EXPIRY_KEY).map(UnixMillis) }
 }
 
-fn number(info: &TokenInfo, key: &str) -> Option<u64> {
+fn get_number(info: &TokenInfo, key: &str) -> Option<u64> {
     match info.get(key) {
         Some(InfoValue::Integer(number)) => u64::try_from(*number).ok(),
         Some(InfoValue::Text(_) | InfoValue::Json(_)) | None => None,
@@ -88,7 +88,7 @@ fn put_number(info: &mut TokenInfo, key: &str, number: u64) {
 
 /// Returns true if a usage info key holds lock state, which token lists display separately.
 #[must_use]
-pub fn is_state_key(key: &str) -> bool {
+pub fn is_lock_state_key(key: &str) -> bool {
     matches!(key, EXPIRY_KEY | LOCK_COUNT_KEY)
 }
 
@@ -107,7 +107,7 @@ pub(crate) fn effective_usage(token: &TokenV1, mut usage: Arc<UsageV1>, now: Uni
 /// Returns true if [`clear`] would change anything.
 #[must_use]
 pub(crate) fn has_failures(usage: &UsageV1) -> bool {
-    usage.fail_count != 0 || usage.info.keys().any(|key| is_state_key(key))
+    usage.fail_count != 0 || usage.info.keys().any(|key| is_lock_state_key(key))
 }
 
 /// Clears all failures and locks. Called after a success, a manual reset or a new seed.
@@ -136,11 +136,11 @@ pub(crate) fn record_failure(
     if failed.fail_count < limit || limit == 0 {
         return Ok(());
     }
-    if end(limit, failed).is_some() {
+    if stored_expiry(limit, failed).is_some() {
         return Ok(());
     }
     let Some(seconds) = first_lock_seconds(cx, user, (serial, token))? else { return Ok(()) };
-    let before = number(&failed.info, LOCK_COUNT_KEY).unwrap_or(0);
+    let before = get_number(&failed.info, LOCK_COUNT_KEY).unwrap_or(0);
     let until = cx.facts.now.plus_seconds(lock_seconds(seconds, before));
     put_number(&mut failed.info, EXPIRY_KEY, until.0);
     put_number(&mut failed.info, LOCK_COUNT_KEY, before.saturating_add(1));

@@ -57,7 +57,7 @@ pub struct RealmView {
     pub admin: bool,
 }
 
-fn views(configuration: &Configuration) -> Vec<RealmView> {
+fn realm_views(configuration: &Configuration) -> Vec<RealmView> {
     let default = configuration.settings.default_realm();
     let view = |(name, realm): (&RealmName, &Arc<RealmV1>)| RealmView {
         name: name.clone(),
@@ -85,7 +85,7 @@ impl Request for GetRealms {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RealmView>, Stop> {
         cx.audit.success = true;
         let requested = self.realm.as_deref().map(RealmName::normalized);
-        let all = views(&cx.view.configuration());
+        let all = realm_views(&cx.view.configuration());
         Ok(matching_or_all(all, |realm| requested.as_ref() == Some(&realm.name)))
     }
 }
@@ -97,7 +97,7 @@ impl Request for GetDefaultRealm {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RealmView>, Stop> {
         cx.audit.success = true;
-        let all = views(&cx.view.configuration());
+        let all = realm_views(&cx.view.configuration());
         Ok(matching_or_all(all, |realm| realm.default))
     }
 }
@@ -113,7 +113,7 @@ impl Request for SetRealm {
         cx.audit.realm = name.as_str().into();
         cx.audit.info = list.into();
         let configuration = cx.view.configuration();
-        let resolvers = resolvers(&configuration, list)?;
+        let resolvers = parse_resolver_list(&configuration, list)?;
         check_lockout(cx, &name, &resolvers)?;
         for spec in resolvers.iter().filter(|spec| !is_local_admins(spec)) {
             if let Some(source) = configuration.sources.get(spec) {
@@ -131,7 +131,7 @@ impl Request for SetRealm {
 }
 
 /// Parses, normalizes and deduplicates a list of resolver specs. All resolvers must exist.
-fn resolvers(configuration: &Configuration, list: &str) -> Result<Vec<ResolverSpec>, Refusal> {
+fn parse_resolver_list(configuration: &Configuration, list: &str) -> Result<Vec<ResolverSpec>, Refusal> {
     let mut resolvers = Vec::new();
     for item in list.split(',') {
         let item: String = item.chars().filter(|c| !matches!(c, '"' | '\'') && !c.is_whitespace()).collect();
@@ -192,7 +192,7 @@ impl Request for DelRealm {
             let Key::Token(serial) = key else { continue };
             change_token(cx, &serial, |token| token.realms.retain(|realm| *realm != name));
             if let Some(token) = cx.view.token(&serial) {
-                granted.check_realmless(MANAGE_TOKEN.name, &token.realms)?;
+                granted.check_empty_realm_list(MANAGE_TOKEN.name, &token.realms)?;
             }
         }
         if configuration.settings.default_realm().as_ref() == Some(&name) {
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_ordinary_realm_becomes_the_default() {
+    fn first_non_admin_realm_becomes_the_default() {
         let mut state = with_admins();
         state.set("DefaultRealm", "");
         let admins = format!("{},{STAFF}", root().resolver);

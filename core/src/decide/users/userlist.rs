@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn local_administrators_are_searched_like_others() {
+    fn search_terms_apply_to_local_administrators() {
         for (field, pattern, found) in [
             ("username", "R*", 1),
             ("username", "x*", 0),

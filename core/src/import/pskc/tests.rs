@@ -60,7 +60,7 @@ fn encrypted(key: &str, mac_key: &str, secret: &str, mac: &str) -> String {
     )
 }
 
-fn key_protected() -> String {
+fn key_protected_file() -> String {
     encrypted(
         "<ds:KeyName>Pre-shared-key</ds:KeyName>",
         "ESIzRFVmd4iZABEiM0RVZgKn6WjLaTC1sbeBMSvIhRejN9vJa2BOlSaMrR7I5wSX",
@@ -69,7 +69,7 @@ fn key_protected() -> String {
     )
 }
 
-fn password_protected() -> String {
+fn password_protected_file() -> String {
     let method = "http://www.rsasecurity.com/rsalabs/pkcs/schemas/pkcs-5v2-0#pbkdf2";
     let key = format!(
         "<xenc11:DerivedKey xmlns:xenc11=\"http://www.w3.org/2009/xmlenc11#\">\
@@ -112,18 +112,20 @@ fn plain_secrets_are_read() {
 #[test]
 fn secrets_encrypted_with_a_key_are_read() {
     let expected = [format!("11 totp 987654321 {SEED} len=8 hash=sha256 step=60 desc=imported")];
-    assert_eq!(summarize(&parse(&key_protected(), &key(), false).unwrap()), expected);
+    assert_eq!(summarize(&parse(&key_protected_file(), &key(), false).unwrap()), expected);
     let wrong = Protection::Key(SecretText::from("12345678901234567890123456789013"));
-    assert!(first_error(&key_protected(), &wrong).contains("The MAC value for 987654321 does not fit"));
-    assert!(first_error(&key_protected(), &Protection::Plain).contains("is encrypted"));
+    assert!(first_error(&key_protected_file(), &wrong).contains("The MAC value for 987654321 does not fit"));
+    assert!(first_error(&key_protected_file(), &Protection::Plain).contains("is encrypted"));
     assert!(
-        first_error(&key_protected(), &Protection::Key(SecretText::from("xyz"))).contains("not hexadecimal")
+        first_error(&key_protected_file(), &Protection::Key(SecretText::from("xyz")))
+            .contains("not hexadecimal")
     );
     assert!(
-        first_error(&key_protected(), &Protection::Key(SecretText::from("1234"))).contains("16, 24 or 32")
+        first_error(&key_protected_file(), &Protection::Key(SecretText::from("1234")))
+            .contains("16, 24 or 32")
     );
     assert!(
-        first_error(&key_protected(), &Protection::Password(SecretText::from("qwerty")))
+        first_error(&key_protected_file(), &Protection::Password(SecretText::from("qwerty")))
             .contains("with a key")
     );
 }
@@ -131,17 +133,17 @@ fn secrets_encrypted_with_a_key_are_read() {
 #[test]
 fn secrets_encrypted_with_a_password_are_read() {
     let qwerty = Protection::Password(SecretText::from("qwerty"));
-    assert!(summarize(&parse(&password_protected(), &qwerty, false).unwrap())[0].contains(SEED));
+    assert!(summarize(&parse(&password_protected_file(), &qwerty, false).unwrap())[0].contains(SEED));
     let wrong = Protection::Password(SecretText::from("qwertz"));
-    assert!(first_error(&password_protected(), &wrong).contains("does not fit"));
+    assert!(first_error(&password_protected_file(), &wrong).contains("does not fit"));
     for bad in ["short", &"x".repeat(65), "passwörd"] {
         let bad = Protection::Password(SecretText::from(bad));
-        assert!(first_error(&password_protected(), &bad).contains("6 to 64 ASCII"));
+        assert!(first_error(&password_protected_file(), &bad).contains("6 to 64 ASCII"));
     }
-    assert!(first_error(&password_protected(), &key()).contains("with a password"));
-    let slow = password_protected().replace(">1000<", ">1000000000<");
+    assert!(first_error(&password_protected_file(), &key()).contains("with a password"));
+    let slow = password_protected_file().replace(">1000<", ">1000000000<");
     assert!(first_error(&slow, &qwerty).contains("out of bounds"));
-    let other = password_protected().replace("#pbkdf2", "#scrypt");
+    let other = password_protected_file().replace("#pbkdf2", "#scrypt");
     assert!(first_error(&other, &qwerty).contains("not pbkdf2"));
 }
 
@@ -149,7 +151,7 @@ fn secrets_encrypted_with_a_password_are_read() {
 #[test]
 fn longer_keys_and_other_hashes_are_read() {
     let prf = "<PRF Algorithm=\"http://www.w3.org/2001/04/xmldsig-more#hmac-sha256\"/>";
-    let text = password_protected()
+    let text = password_protected_file()
         .replace("<PRF/>", prf)
         .replace("<KeyLength>16<", "<KeyLength>32<")
         .replace("aes128-cbc", "aes256-cbc")
@@ -223,7 +225,7 @@ fn parses_ocra_suite() {
 
 #[test]
 fn errors_name_the_unsupported_feature() {
-    let changed = |from: &str, to: &str| key_protected().replace(from, to);
+    let changed = |from: &str, to: &str| key_protected_file().replace(from, to);
     for (text, expected) in [
         (changed("#hmac-sha1", "#hmac-sha256"), "not hmac-sha1"),
         (changed("xmlenc#aes128-cbc", "xmlenc#tripledes-cbc"), "not encrypted with AES"),

@@ -157,7 +157,7 @@ mod tests {
     const WEDNESDAY: u64 = 3;
 
     #[test]
-    fn windows_match_only_their_times() {
+    fn matches_only_times_inside_a_window() {
         let daytime_only = "*   *    * * * *; -* 18-23 * * * *; !*  0-6  * * * *";
         for (text, time, expected) in [
             (daytime_only, at(15, 30, WEDNESDAY), true),

@@ -210,7 +210,7 @@ impl Matcher {
         };
         let selector = selector.trim();
         let selector = if selector.is_empty() { None } else { Some(Selector::parse(selector)?) };
-        let (attribute, test) = attribute_test(rest, text)?;
+        let (attribute, test) = parse_attribute_test(rest, text)?;
         Ok(Self::Attribute { selector, attribute, test })
     }
 
@@ -241,7 +241,7 @@ impl Matcher {
     }
 }
 
-fn attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, AttributeTest), InvalidUser> {
+fn parse_attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, AttributeTest), InvalidUser> {
     let operators: Vec<(usize, &str)> =
         ["==", "!=", "~="].into_iter().flat_map(|operator| rest.match_indices(operator)).collect();
     let (attribute, test) = match operators[..] {
@@ -292,7 +292,9 @@ impl UserCondition {
             let (negated, text) = split_negation(entry);
             Ok(Entry { negated, name: LiteralName::new(text), form: Matcher::parse(text)? })
         };
-        Ok(Self { entries: conditions(text).into_iter().map(parse).collect::<Result<_, InvalidUser>>()? })
+        Ok(Self {
+            entries: split_conditions(text).into_iter().map(parse).collect::<Result<_, InvalidUser>>()?,
+        })
     }
 
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
@@ -358,7 +360,7 @@ impl UserCondition {
 ///
 /// Commas also occur in distinguished names such as `cn=vpn,ou=groups,dc=example`. After a value that contains `=`,
 /// anything that looks like a DN component continues that value, since logins never have that form.
-fn conditions(list: &str) -> Vec<&str> {
+fn split_conditions(list: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let (mut rest, mut end, mut piece) = (list, 0, "");
     let mut in_dn = false;

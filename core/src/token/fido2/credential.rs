@@ -13,7 +13,7 @@ pub(super) const PHASE: &str = "phase";
 pub(super) const RP_ID: &str = "rp_id";
 pub(super) const RP_NAME: &str = "rp_name";
 pub(super) const COUNTER: &str = "counter";
-pub(in crate::token) const LAST_AT: &str = "last_auth_at";
+pub(in crate::token) const LAST_AUTH_AT: &str = "last_auth_at";
 pub(super) const LAST_VERIFIED: &str = "last_auth_uv";
 /// Tessera's key for the user handle, which is shared by all of an owner's tokens for a domain.
 pub(super) const USER_HANDLE: &str = "user_handle";

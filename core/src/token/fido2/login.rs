@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::credential::{
-    COUNTER, LAST_AT, LAST_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
+    COUNTER, LAST_AUTH_AT, LAST_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
 };
 use super::options::RequestOptions;
 use super::origins::Origins;
@@ -202,7 +202,7 @@ fn compare_counters(
 ) -> Verification {
     let (known, counter) = (counter(attempt.usage), u64::from(report.counter));
     if known > 0 && counter <= known {
-        let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
+        let last = token_info::text(&attempt.usage.info, LAST_AUTH_AT).unwrap_or_default();
         let was_cloned = counter > 0 && *format_timestamp(answered.issued_at) > *last;
         let consequence = if was_cloned { ": the passkey was cloned, so the token is disabled" } else { "" };
         let reason = format!("the passkey's counter went from {known} to {counter}{consequence}");
@@ -211,7 +211,7 @@ fn compare_counters(
     let flag = |is_set: bool| InfoValue::Json(is_set.to_string().into());
     let updates = [
         (COUNTER, InfoValue::Integer(report.counter.into())),
-        (LAST_AT, InfoValue::Text(format_timestamp(attempt.now).into())),
+        (LAST_AUTH_AT, InfoValue::Text(format_timestamp(attempt.now).into())),
         (LAST_VERIFIED, flag(report.is_verified)),
         ("backed_up", flag(report.is_backed_up)),
     ];

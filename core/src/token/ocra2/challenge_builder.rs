@@ -14,7 +14,7 @@ pub(super) fn generate(
     kind: Option<&str>,
     input: &str,
 ) -> Result<String, Refusal> {
-    let length = suite.question_max;
+    let length = suite.challenge_len_max;
     let mut challenge: String = match kind.unwrap_or("raw") {
         "raw" | "random" | "hash" if input.is_empty() => String::new(),
         "random" => String::new(),
@@ -45,7 +45,7 @@ const fn is_displayable(format: ChallengeFormat, c: char) -> bool {
 
 /// Returns the input's digest, truncated to the challenge length.
 fn hashed(suite: &Suite, input: &str) -> String {
-    let length = suite.question_max;
+    let length = suite.challenge_len_max;
     let hex = digest_hex(suite, input);
     let head: String = hex.chars().take(length).collect();
     match suite.format {

@@ -92,7 +92,7 @@ pub(super) fn clear_pairing(info: &mut TokenInfo) {
     }
 }
 
-fn key_of(token: &TokenV1) -> Option<[u8; 32]> {
+fn phone_public_key(token: &TokenV1) -> Option<[u8; 32]> {
     let key = BASE64.decode(token_info::text(&token.info, PUBLIC_KEY)?.as_bytes()).ok()?;
     key.try_into().ok()
 }
@@ -106,7 +106,7 @@ pub(super) fn issue_challenge(
     let info = &trigger.token.info;
     let number = token_info::integer(info, TOKEN_ID).ok().flatten();
     let number = number.and_then(|number| u32::try_from(number).ok());
-    let Some((number, key)) = number.zip(key_of(trigger.token)) else {
+    let Some((number, key)) = number.zip(phone_public_key(trigger.token)) else {
         return Err(Refusal::Other("the token is not paired with a phone".to_owned()).into());
     };
     let callback = Callback::from_policies(cx, trigger.token, &PUSHTOKEN_CHALLENGE_URL, None)?;
@@ -140,14 +140,19 @@ pub(super) fn issue_challenge(
     Ok(BASE64.encode(&signed))
 }
 
-pub(super) fn has_signed(token: &TokenV1, data: &PushChallengeData, response: &PushResponse) -> bool {
+pub(super) fn has_valid_signature(
+    token: &TokenV1,
+    data: &PushChallengeData,
+    response: &PushResponse,
+) -> bool {
     let (decision, signature) = match (&response.accept, &response.reject) {
         (Some(signature), None) => (Decision::Accept, signature),
         (None, Some(signature)) => (Decision::Deny, signature),
         _ => return false,
     };
     let signed = data.sig_base.as_ref().and_then(|text| BASE64.decode(text.as_bytes()).ok());
-    let (Some(key), Some(signed), Some(signature)) = (key_of(token), signed, base64url::decode(signature))
+    let (Some(key), Some(signed), Some(signature)) =
+        (phone_public_key(token), signed, base64url::decode(signature))
     else {
         return false;
     };

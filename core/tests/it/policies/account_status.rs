@@ -203,7 +203,7 @@ fn a_second_resolver_with_the_same_user_does_not_hide_the_status() {
 }
 
 #[test]
-fn a_login_by_serial_needs_the_directory_only_for_its_own_users() {
+fn login_by_serial_needs_the_directory_only_for_directory_users() {
     let mut site = Site::with_directory();
     site.set_accounts(AccountStatus::ENABLED);
     site.state.unavailable.insert(directory());

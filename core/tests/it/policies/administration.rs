@@ -67,13 +67,13 @@ fn assert_rejected<T: Debug>(outcome: Result<T, Refusal>, contains: &str) {
 }
 
 cases! {
-    policy_that_leaves_no_writer_requires_enforce(site) {
+    removing_all_write_access_requires_the_enforce_flag(site) {
         let reader = READER.user("admin");
         assert_rejected(site.set(reader), "lock");
         assert_eq!(site.state.run(&SetPolicy { enforce: true, ..reader.request() }), Ok("R".to_owned()));
     }
 
-    deleting_the_last_writer_requires_enforce(site) {
+    deleting_the_last_write_policy_requires_the_enforce_flag(site) {
         site.policy(WRITER).policy(READER);
         assert!(delete(&mut site, "W", false).is_err());
         assert_eq!(delete(&mut site, "W", true), Ok(vec!["W".to_owned()]));
@@ -87,7 +87,7 @@ cases! {
         assert!(get(&mut site, &all()).is_empty());
     }
 
-    the_last_writer_cannot_be_switched_off_or_moved(site) {
+    last_write_policy_cannot_be_disabled_or_moved(site) {
         site.policy(WRITER).policy(READER);
         assert_rejected(site.set(WRITER.inactive()), "lock");
         assert_rejected(site.set(p("*").named("W").scope("admin")), "lock");
@@ -255,7 +255,7 @@ cases! {
         }
     }
 
-    missing_parameters_are_named_in_order(site) {
+    missing_parameters_are_reported_in_order(site) {
         let full = p("autosms").request();
         for (request, missing) in [
             (SetPolicy { name: None, action: None, ..full.clone() }, "name"),

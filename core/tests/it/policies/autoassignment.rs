@@ -95,7 +95,7 @@ cases! {
         site.check("eva", &format!("pw-eva{}", OTPS[1]), false).check("eva", OTPS[1], true);
     }
 
-    only_users_without_token_get_one(site) {
+    autoassignment_skips_users_who_have_a_token(site) {
         add_unassigned(&mut site, "S1", "r1");
         site.policy(e("autoassignment, autoassignment_without_password"));
         site.check("hans", &format!("pw-hans{}", OTPS[0]), false).check("hans", OTPS[0], false);

@@ -121,13 +121,13 @@ cases! {
         site.challenge(&request("hans", "pw-hans"));
     }
 
-    with_only_otp_an_empty_password_opens_a_challenge(site) {
+    empty_password_triggers_a_challenge_in_only_otp_mode(site) {
         site.policy(p("challenge_response=*, otppin=2"));
         let id = site.challenge(&request("hans", ""));
         assert!(site.state.run(&answer("hans", O[0], &id)).unwrap().accepted);
     }
 
-    with_ignore_pin_anything_opens_a_challenge(site) {
+    any_input_triggers_a_challenge_in_ignore_pin_mode(site) {
         site.policy(p("challenge_response=*, otppin=3"));
         let id = site.challenge(&request("hans", "anything"));
         assert_eq!(site.failures("H1"), 0);

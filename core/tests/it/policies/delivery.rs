@@ -55,7 +55,7 @@ impl Site {
         let all = options.iter();
         let check = all.fold(answer("hans", O[1], &id), |check, (name, text)| with_option(check, name, text));
         assert!(self.state.run(&check).unwrap().accepted, "{}", self.reason());
-        self.state.deliver_later();
+        self.state.deliver_unclaimed_messages();
         self.texts()
     }
 }
@@ -77,13 +77,13 @@ cases! {
         site.challenge(&request("hans", "pw-hans"));
     }
 
-    with_only_otp_an_empty_password_triggers_the_sms(site) {
+    empty_password_triggers_the_sms_in_only_otp_mode(site) {
         site.with_message_token("sms").policy(p("otppin=2")).challenge(&request("hans", ""));
         site.no_challenge(&request("hans", "000000"));
         assert_eq!(site.failures("S1"), 1);
     }
 
-    with_ignore_pin_anything_triggers_the_sms(site) {
+    any_input_triggers_the_sms_in_ignore_pin_mode(site) {
         site.with_message_token("sms").policy(p("otppin=3"));
         let first = site.challenge(&request("hans", "anything"));
         assert_ne!(site.challenge(&request("hans", "something else")), first);
@@ -127,10 +127,10 @@ cases! {
         let id = site.challenge(&request("hans", "pw-hans"));
         let otp = site.received_code();
         assert!(site.state.run(&answer("hans", &otp, &id)).unwrap().accepted);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert_eq!(site.state.messages.len(), 1, "the PIN email is delayed until the token is known to persist");
         site.wait(13);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         let mail = site.state.messages.last().unwrap();
         assert_eq!((mail.providers[0].name.as_str(), mail.content.to.as_str()), ("post", "hans@example.org"));
         let pin = mail.content.otp.expose().to_owned();
@@ -148,7 +148,7 @@ cases! {
         site.state.failing_providers.insert("A");
         site.no_challenge(&request("hans", "pw-hans"));
         site.wait(13);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert!(site.state.messages.is_empty());
     }
 
@@ -163,14 +163,14 @@ cases! {
         site.with_message_token("sms").policy(p("autosms"));
         assert_eq!(site.log_in(&[]), [O[1], O[2]]);
         site.check("hans", &pin_and_otp(2), true);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert_eq!(site.texts(), [O[1], O[2], O[3]]);
     }
 
-    no_sms_follows_a_failure_or_a_login_without_the_policy(site) {
+    automatic_sms_requires_the_policy_and_a_successful_login(site) {
         assert_eq!(site.with_message_token("sms").log_in(&[]), [O[1]]);
         site.policy(p("autosms")).check("hans", "1234000000", false);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert_eq!(site.texts().len(), 1);
     }
 
@@ -179,11 +179,11 @@ cases! {
         let id = site.challenge(&request("hans", "1234"));
         site.state.failing_providers.insert("A");
         assert!(site.state.run(&answer("hans", O[1], &id)).unwrap().accepted);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert_eq!((site.texts().len(), site.state.usage("S1").next_counter), (1, 2));
     }
 
-    the_next_sms_has_the_text_of_the_policy(site) {
+    automatic_sms_uses_the_policy_text(site) {
         site.with_message_token("sms").policy(p("autosms, smstext=\"Next <otp>\""));
         assert_eq!(site.log_in(&[]), [format!("Next {}", O[1]), format!("Next {}", O[2])]);
     }
@@ -191,15 +191,15 @@ cases! {
     an_event_based_token_sends_no_sms(site) {
         site.provider("sms", "A");
         site.policy(p("autosms")).check("hans", "1234755224", true);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert!(site.texts().is_empty());
     }
 
-    the_next_sms_also_follows_a_login_with_the_user_password(site) {
+    automatic_sms_is_sent_after_login_with_the_user_password(site) {
         site.with_message_token("sms").policy(p("autosms, otppin=1"));
         let id = site.challenge(&request("hans", "pw-hans"));
         assert!(site.state.run(&answer("hans", O[1], &id)).unwrap().accepted);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert_eq!(site.texts().len(), 2);
     }
 
@@ -214,7 +214,7 @@ cases! {
         }
     }
 
-    a_mail_that_fails_still_uses_up_the_otp(site) {
+    failed_email_delivery_still_consumes_the_otp(site) {
         site.with_message_token("email").provider("email", "B");
         site.policy(p("email_provider=B")).state.failing_providers.insert("B");
         site.no_challenge(&request("hans", "1234"));
@@ -301,7 +301,7 @@ cases! {
     }
 
     /// An OTP is valid only for the challenge it was sent for.
-    an_otp_by_mail_answers_its_own_challenge(site) {
+    email_otp_is_valid_only_for_its_own_challenge(site) {
         site.with_message_token("email").state.set("EmailBlockingTimeout", "0");
         let ids = [(); 2].map(|()| site.challenge(&request("hans", "1234")));
         let run = |site: &mut Site, check: &Check| site.state.run(check).unwrap().accepted;
@@ -314,18 +314,18 @@ cases! {
         site.with_message_token("sms");
         let decision = site.state.decide(&request("hans", "1234"));
         site.state.apply(decision.txn);
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
         assert!(site.texts().is_empty(), "the claim has not expired yet");
         site.wait(13);
-        site.state.deliver_later();
-        site.state.deliver_later();
+        site.state.deliver_unclaimed_messages();
+        site.state.deliver_unclaimed_messages();
         assert_eq!(site.texts(), [O[1]]);
         site.check("hans", &pin_and_otp(1), true);
     }
 }
 
 #[test]
-fn the_request_replaces_the_text_of_the_next_sms_unless_it_is_enforced() {
+fn request_overrides_automatic_sms_text_unless_policy_enforces_it() {
     for (extra_action, expected) in [("", "359152 x"), ("enforce_smstext, ", "Next 359152")] {
         let mut site = Site::new();
         site.with_message_token("sms").policy(p(&format!("autosms, {extra_action}smstext=\"Next <otp>\"")));

@@ -26,11 +26,11 @@ fn set_active(site: &mut Site, serial: &str, active: bool) -> Result<u32, Refusa
     site.state.run(&request).map(|count| count.tokens)
 }
 
-fn too_many<T>(outcome: &Result<T, Refusal>) -> bool {
+fn is_token_limit_error<T>(outcome: &Result<T, Refusal>) -> bool {
     matches!(outcome, Err(Refusal::TooManyTokens(_)))
 }
 
-fn too_many_of_type<T>(outcome: &Result<T, Refusal>) -> bool {
+fn is_type_limit_error<T>(outcome: &Result<T, Refusal>) -> bool {
     matches!(outcome, Err(Refusal::TooManyTokensOfType(_)))
 }
 
@@ -164,12 +164,12 @@ cases! {
         site.enroll("X1", "1234", "", "r1");
         site.enroll("X2", "1234", "", "r1");
         site.policy(e("maxtoken=2"));
-        assert!(too_many(&assign(&mut site, &["X1", "X2"], "hans")), "together they exceed the limit");
+        assert!(is_token_limit_error(&assign(&mut site, &["X1", "X2"], "hans")), "together they exceed the limit");
         assert_eq!(assign(&mut site, &["X1"], "hans"), Ok(1));
-        assert!(too_many(&assign(&mut site, &["X2"], "hans")));
-        assert!(too_many(&site.init(&init_request("H3", "", "hans", ""))));
+        assert!(is_token_limit_error(&assign(&mut site, &["X2"], "hans")));
+        assert!(is_token_limit_error(&site.init(&init_request("H3", "", "hans", ""))));
         set_active(&mut site, "X1", false).unwrap();
-        assert!(too_many(&site.init(&init_request("H3", "", "hans", ""))), "disabled tokens count");
+        assert!(is_token_limit_error(&site.init(&init_request("H3", "", "hans", ""))), "disabled tokens count");
         assert_eq!(site.init(&init_request("H1", "", "hans", "")).as_deref(), Ok("H1"), "enrolled again");
         assert_eq!(site.init(&init_request("E1", "", "eva", "")).as_deref(), Ok("E1"));
         site.policy(e("maxtoken=-1"));
@@ -178,7 +178,7 @@ cases! {
 
     maxtoken_of_a_type_limits_only_that_type(site) {
         site.policy(e("maxtokenHMAC=1"));
-        assert!(too_many_of_type(&site.init(&init_request("H2", "", "hans", ""))));
+        assert!(is_type_limit_error(&site.init(&init_request("H2", "", "hans", ""))));
         let totp = typed_request("totp", "T1", "", "hans");
         assert_eq!(site.init(&totp).as_deref(), Ok("T1"));
         site.policy(e("maxtokenHMAC=1").user("eva"));

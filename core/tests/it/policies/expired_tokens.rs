@@ -119,7 +119,7 @@ cases! {
         assert!(!site.has("H1"));
     }
 
-    a_used_up_token_is_deleted_by_a_login_with_another_one(site) {
+    login_with_another_token_deletes_the_exhausted_token(site) {
         use_up(site.policy(DELETE));
         site.enroll("T1", "1234", "hans", "");
         site.check("hans", &pin_and_otp(0), true);
@@ -141,7 +141,7 @@ cases! {
         assert!(!site.state.token("H1").active);
     }
 
-    a_used_up_token_that_was_enabled_is_disabled_again(site) {
+    reenabled_exhausted_token_is_disabled_again(site) {
         use_up(site.policy(DISABLE));
         site.check("hans", &pin_and_otp(2), false);
         site.state.change_token("H1", |token| token.active = true);

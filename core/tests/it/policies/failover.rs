@@ -89,7 +89,7 @@ fn a_message_fails_while_no_provider_can_be_reached() {
 }
 
 #[test]
-fn a_refused_message_goes_to_no_other_provider() {
+fn rejected_message_does_not_fail_over() {
     let mut node = Node::default();
     node.rejecting.insert("pA");
     assert_eq!(node.send("pA pB", 0), ("pA".to_owned(), NextStep::Refused));

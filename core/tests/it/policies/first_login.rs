@@ -2,7 +2,7 @@
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::Check;
-use tessera_core::decide::selfservice::account::OpenHistory;
+use tessera_core::decide::selfservice::account::AuthorizeHistoryView;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::SessionCredential;
 use tessera_core::decide::stored::sessions::SessionKind;
@@ -27,7 +27,7 @@ fn prepare(site: &mut Site, action: &str) {
     site.policy(p(action).scope("enrollment"));
 }
 
-fn follow(site: &mut Site, link: &str) -> Result<(SessionCredential, EnrolledToken), Refusal> {
+fn follow_link(site: &mut Site, link: &str) -> Result<(SessionCredential, EnrolledToken), Refusal> {
     let secret = link.strip_prefix("https://otp.example.org/selfservice/link?key=").unwrap().into();
     let (issued, enrolled) =
         site.run_action(&SessionCredential { kind: SessionKind::Link, secret }, FollowLink)?;
@@ -86,7 +86,7 @@ cases! {
         }
         assert_eq!(site.state.messages.len(), 1);
         let link = site.state.messages[0].content.otp.expose().to_owned();
-        let (session, new) = follow(&mut site, &link).unwrap();
+        let (session, new) = follow_link(&mut site, &link).unwrap();
         assert_eq!(site.finish(&session, &new, None), Ok(true));
         let code = site.code(new.otpauth_url.unwrap().expose());
         site.check("hans", &format!("pw-hans{code}"), true);
@@ -99,7 +99,7 @@ cases! {
         site.challenge(&text_only);
         site.enroll("H1", "1234", "hans", "");
         let link = site.state.messages[0].content.otp.expose().to_owned();
-        assert_eq!(follow(&mut site, &link).err(), Some(Refusal::NoSession));
+        assert_eq!(follow_link(&mut site, &link).err(), Some(Refusal::NoSession));
         let session = site.sign_in(SessionKind::Portal, "eva");
         let new = site.begin(&session, "totp", None).unwrap();
         site.enroll("H2", "1234", "eva", "");
@@ -111,10 +111,10 @@ cases! {
         site.enroll("H1", "1234", "hans", "");
         let (former, created) = (invite(&mut site), invite(&mut site));
         assert_eq!(created.sent_to.as_deref(), Some("hans@example.org"));
-        assert!(follow(&mut site, former.link.expose()).is_err());
-        let (session, new) = follow(&mut site, created.link.expose()).unwrap();
-        assert!(follow(&mut site, created.link.expose()).is_err());
-        assert_eq!(site.run_action(&session, OpenHistory), Err(Refusal::NoSession));
+        assert!(follow_link(&mut site, former.link.expose()).is_err());
+        let (session, new) = follow_link(&mut site, created.link.expose()).unwrap();
+        assert!(follow_link(&mut site, created.link.expose()).is_err());
+        assert_eq!(site.run_action(&session, AuthorizeHistoryView), Err(Refusal::NoSession));
         assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
         assert_eq!(site.finish(&session, &new, None), Ok(true));
         assert_eq!(site.finish(&session, &new, None), Err(Refusal::NoSession));
@@ -129,9 +129,9 @@ cases! {
         let created = invite(&mut site);
         assert_eq!((created.sent_to, site.has(created.serial.as_str())), (None, true));
         site.wait(72 * 3600);
-        assert!(follow(&mut site, created.link.expose()).is_err());
+        assert!(follow_link(&mut site, created.link.expose()).is_err());
         let created = invite(&mut site);
         site.state.delete(Key::Token(created.serial));
-        assert!(follow(&mut site, created.link.expose()).is_err());
+        assert!(follow_link(&mut site, created.link.expose()).is_err());
     }
 }

@@ -136,7 +136,7 @@ cases! {
     }
 
     /// A comma cuts the secret in two; the second half must not show up in the error.
-    a_secret_never_reaches_an_error(site) {
+    errors_never_contain_the_secret(site) {
         let refusal = site.set(p("forward_server=radius://h/?secret=abc,geheim2")).unwrap_err().to_string();
         assert!(refusal.contains("%2C") && !refusal.contains("geheim2"), "{refusal}");
         assert!(!format!("{:?}", site.state.audit).contains("geheim2"));
@@ -176,7 +176,7 @@ cases! {
         assert_eq!(site.failures("H1"), 0);
     }
 
-    only_clients_of_the_policy_are_forwarded(site) {
+    forwarding_can_be_restricted_by_client(site) {
         let secret = "kjD28fSER9cW#SS1VlsCCE$#SAGH#$RRVE";
         let action = format!("forward_server=radius://radius_server:1812/?secret={secret}");
         site.policy(p(&action).client("10.1.1.0/24"));

@@ -65,7 +65,7 @@ fn site() -> Site {
 }
 
 /// Sets the calling station of a check.
-fn at_station(check: Check, station: &str) -> Check {
+fn with_calling_station(check: Check, station: &str) -> Check {
     Check { source: LoginSource { station: CallingStation::new(station), ..LoginSource::default() }, ..check }
 }
 

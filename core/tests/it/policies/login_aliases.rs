@@ -30,7 +30,7 @@ fn add_directory_user(site: &mut Site) {
 }
 
 cases! {
-    no_spelling_gets_past_a_policy(site) {
+    login_aliases_cannot_bypass_a_policy(site) {
         add_directory_user(&mut site);
         for users in ["*, !HANS", "*, !hans", "*, -h.ns", "eva"] {
             site.policy(p("authorize").named("A").scope("authorization").user(users));
@@ -53,7 +53,7 @@ cases! {
         }
     }
 
-    explain_resolves_every_spelling(site) {
+    policy_explanation_resolves_login_aliases(site) {
         add_directory_user(&mut site);
         site.policy(p("otppin=1").named("A").user("HANS"));
         for login in SPELLINGS {
@@ -74,7 +74,7 @@ cases! {
         assert!(!site.state.last_audit().info.contains("typed"));
     }
 
-    permissions_apply_to_every_spelling_of_an_administrator(site) {
+    admin_permissions_apply_to_all_login_aliases(site) {
         add_directory_user(&mut site);
         let resolvers = vec![TestState::spec("res1")];
         site.state.put(Key::Realm("linotp_admins".into()), Record::Realm(Arc::new(RealmV1 { resolvers })));

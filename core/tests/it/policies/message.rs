@@ -143,7 +143,7 @@ fn token_of(user: &str) -> String {
 }
 
 cases! {
-    without_a_policy_the_default_provider_sends_the_otp_to_the_token(site) {
+    default_provider_and_token_destination_apply_without_a_policy(site) {
         assert_eq!(site.with_phones().sms_providers("hans"), "A");
         assert_eq!(site.sms(&[]), "287082");
         assert_eq!(site.destination(Channel::Sms, "hans"), "12345");
@@ -167,7 +167,7 @@ cases! {
         assert!(site.state.last_audit().info.contains("there is no sms provider 'NOPE'"));
     }
 
-    the_default_does_not_replace_an_unknown_provider(site) {
+    unknown_provider_does_not_fall_back_to_the_default(site) {
         site.with_phones().policy(p("sms_provider=NOPE"));
         assert!(site.message(Channel::Sms, "hans", &[]).providers.is_err());
     }
@@ -194,7 +194,7 @@ cases! {
         assert!(with_provider(Channel::Voice, "B").is_empty() && with_provider(Channel::Sms, "C").is_empty());
     }
 
-    an_unowned_token_follows_its_first_realm(site) {
+    unassigned_token_uses_its_first_realms_policies(site) {
         site.with_phones().enroll("S1", "1234", "", "r2");
         site.state.change_token("S1", |token| token.owner = None);
         site.state.change_token("S1", |token| token.realms = ["r2", "r1"].map(RealmName::from).to_vec());
@@ -239,13 +239,13 @@ cases! {
         assert_eq!(site.sms(&[]), "287082 Hello");
     }
 
-    data_beats_message_as_the_sms_text(site) {
+    data_parameter_overrides_message_parameter_as_sms_text(site) {
         site.with_phones();
         assert_eq!(site.sms(&[("message", "m")]), "287082 m");
         assert_eq!(site.sms(&[("data", "d"), ("message", "m")]), "287082 d");
     }
 
-    a_text_is_enforced_only_for_the_users_of_the_policy(site) {
+    sms_text_is_enforced_only_for_matching_users(site) {
         site.with_phones().policy(p("smstext=A <otp>").user("hans"));
         site.policy(p("enforce_smstext").named("E").user("eva"));
         assert_eq!(site.sms(&[("data", "x")]), "287082 x");
@@ -281,7 +281,7 @@ cases! {
         assert_eq!(site.with_phones().sms(&[("data", &text)]), text.replace("<otp>", "287082"));
     }
 
-    a_policy_for_others_does_not_change_the_number(site) {
+    non_matching_policy_does_not_change_the_phone_number(site) {
         site.with_phones();
         site.add_user("res1", "ida", &[("mobile", "+49 170 333")]);
         for (policy, user) in [
@@ -316,7 +316,7 @@ cases! {
         assert!(site.state.run(&message).is_err());
     }
 
-    attributes_of_the_user_are_filled_into_the_mail(site) {
+    email_template_expands_user_attributes(site) {
         site.add_user("res1", "ida", &[("givenname", "Ida"), ("surname", "Groß")]);
         site.enroll("S1", "1234", "ida", "");
         site.policy(p("emailtext=\"Dear ${givenname} ${surname}, <otp>\""));
@@ -356,7 +356,7 @@ fn a_policy_chooses_the_provider() {
 }
 
 #[test]
-fn otp_and_serial_are_filled_into_the_sms() {
+fn sms_template_expands_otp_and_serial() {
     for (action, expected) in [
         ("smstext=Your OTP <otp> for your token <serial>", "Your OTP 287082 for your token S1"),
         ("smstext=\"Hello, your otp is <otp>\"", "Hello, your otp is 287082"),
@@ -385,7 +385,7 @@ fn request_data_replaces_the_sms_text_unless_it_is_enforced() {
 }
 
 #[test]
-fn the_users_destination_needs_a_policy_and_an_attribute() {
+fn dynamic_recipient_requires_a_policy_and_a_user_attribute() {
     for (policy, channel, user, expected) in [
         (p("sms_dynamic_mobile_number"), Channel::Sms, "hans", "+49 170 111"),
         (p("sms_dynamic_mobile_number"), Channel::Sms, "eva", "12345"),
@@ -398,7 +398,7 @@ fn the_users_destination_needs_a_policy_and_an_attribute() {
 }
 
 #[test]
-fn otp_and_serial_are_filled_into_the_mail() {
+fn email_template_expands_otp_and_serial() {
     for (action, subject, body) in [
         ("emailtext=Your OTP <otp> for your token <serial>", "Your OTP", "Your OTP 287082 for your token S1"),
         ("emailtext=Code:", "Your OTP", "Code:287082"),

@@ -71,7 +71,7 @@ cases! {
         assert_eq!(site.password_checks(), 2);
     }
 
-    only_otp_refuses_the_pin(site) {
+    only_otp_mode_rejects_the_pin(site) {
         for action in ["otppin=2", "otppin=only_otp"] {
             site.enroll("H1", "1234", "hans", "");
             site.policy(p(action)).check("hans", "755224", true).check("hans", "1234287082", false);
@@ -80,7 +80,7 @@ cases! {
         }
     }
 
-    only_otp_refuses_anything_before_the_otp(site) {
+    only_otp_mode_rejects_any_prefix(site) {
         site.enroll("H1", "", "hans", "");
         site.policy(p("otppin=2")).check("hans", "x755224", false);
     }
@@ -162,7 +162,7 @@ cases! {
         assert_eq!(site.password_checks(), 0);
     }
 
-    unknown_variants_are_refused_or_mean_the_token_pin(site) {
+    unknown_modes_are_rejected_or_fall_back_to_the_token_pin(site) {
         for action in ["otppin=4", "otppin=Password"] {
             site.state.set("policy_action_validation", "True");
             assert!(site.set(p(action)).is_err(), "{action}");

@@ -27,7 +27,7 @@ fn url(site: &mut Site, name: &str, url: &str) {
 
 /// Returns true if the pairing data contains this callback URL.
 #[track_caller]
-fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
+fn pairing_data_contains_url(site: &mut Site, request: &Init, url: &str) -> bool {
     let code = pairing_url_of(&mut site.state, request);
     let data = BASE64URL_NOPAD.decode(code.strip_prefix("lseqr://pair/").unwrap().as_bytes()).unwrap();
     String::from_utf8_lossy(&data).contains(url)
@@ -72,8 +72,8 @@ cases! {
             url(&mut site, &pairing, DEFAULT_URL);
             url(&mut site, &format!("{prefix}_challenge"), DEFAULT_URL);
             site.policy(p(&format!("{pairing}_callback_url={OTHER_URL}")).named("r1").realm("r1"));
-            assert!(is_paired_at(&mut site, &phone_request(token_type, &format!("{prefix}1"), "hans", ""), OTHER_URL));
-            assert!(is_paired_at(&mut site, &phone_request(token_type, &format!("{prefix}2"), "max", "r2"), DEFAULT_URL));
+            assert!(pairing_data_contains_url(&mut site, &phone_request(token_type, &format!("{prefix}1"), "hans", ""), OTHER_URL));
+            assert!(pairing_data_contains_url(&mut site, &phone_request(token_type, &format!("{prefix}2"), "max", "r2"), DEFAULT_URL));
         }
     }
 
@@ -84,7 +84,7 @@ cases! {
         site.policy(p(&inside).named("inside").client("192.168.0.0/16"));
         for (client, expected) in [("192.168.13.14", OTHER_URL), ("172.16.1.14", DEFAULT_URL)] {
             site.from(client);
-            assert!(is_paired_at(&mut site, &phone_request("qr", "Q1", "hans", ""), expected), "{client}");
+            assert!(pairing_data_contains_url(&mut site, &phone_request("qr", "Q1", "hans", ""), expected), "{client}");
         }
     }
 

@@ -207,7 +207,7 @@ cases! {
         assert_eq!(state(&site), InfoValue::Text("unpaired".into()));
     }
 
-    the_owner_of_a_forward_token_is_signed_out_with_its_target(site) {
+    revoking_the_target_signs_out_the_forward_token_owner(site) {
         site.open_portal();
         site.enroll("H2", "1234", "hans", "");
         let forward = Init { token_type: Some("forward".to_owned()), forward_serial: Some("H1".to_owned()), ..init_request("F1", "1", "eva", "") };
@@ -265,7 +265,7 @@ cases! {
         site.check("hans", &second, false);
     }
 
-    ending_sessions_needs_the_right_in_the_realm_and_keeps_the_tokens(site) {
+    ending_sessions_requires_realm_permission_and_keeps_tokens(site) {
         site.open_portal();
         let [hans, eva] = ["hans", "eva"].map(|login| site.sign_in(SessionKind::Portal, login));
         let (link, _) = site.link("hans");

@@ -114,7 +114,7 @@ cases! {
         site.policy(admin("enable, disable").named("B").time("* 0-24 * * * *;")).allowed(&disable, true);
     }
 
-    any_right_in_a_realm_shows_its_tokens(site) {
+    any_realm_permission_allows_listing_its_tokens(site) {
         tokens(&mut site);
         site.state.change_token("H1", |token| token.realms = vec![RealmName::from("r1")]);
         site.state.change_token("M1", |token| token.realms = vec![RealmName::from("r2")]);
@@ -169,7 +169,7 @@ cases! {
     }
 
     /// A policy that names the administrator overrides a wildcard policy.
-    an_exact_policy_hides_a_general_one(site) {
+    exact_match_overrides_a_wildcard_policy(site) {
         tokens(&mut site);
         site.policy(admin("enable").realm("*").user("*"));
         site.policy(admin("enable").named("B").realm("r2").user("admin"));
@@ -233,7 +233,7 @@ cases! {
         site.policy_unchecked(admin("setMOTPPIN").realm("r2")).allowed(&set("M2"), false);
     }
 
-    assigning_needs_both_the_token_and_the_user(site) {
+    assigning_requires_permission_for_both_token_and_user(site) {
         site.enroll("R1", "1234", "", "r1");
         site.enroll("R2", "1234", "", "r2");
         site.policy(admin("assign").realm("r2").user("admin"));

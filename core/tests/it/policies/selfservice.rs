@@ -126,7 +126,7 @@ impl Site {
 
     /// Returns the subjects of the notices sent since the last call.
     fn notices(&mut self) -> Vec<String> {
-        self.state.deliver_later();
+        self.state.deliver_unclaimed_messages();
         let subject = |message: tessera_core::message::OutgoingMessage| {
             assert_eq!(message.content.to, "hans@example.org");
             let MessageBody::Notice(text) = message.content.wording else { panic!("not a notice") };
@@ -201,7 +201,7 @@ cases! {
         assert!(is_over(&mut site, &session));
     }
 
-    the_oldest_of_seventeen_sessions_ends(site) {
+    session_limit_evicts_the_oldest_session(site) {
         site.allow(ALL);
         let sessions = [(); 17].map(|()| {
             site.wait(1);

@@ -52,7 +52,7 @@ cases! {
         assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, true]);
     }
 
-    a_session_survives_only_the_sign_outs_that_it_causes(site) {
+    sign_out_spares_only_the_requesting_session(site) {
         site.with_administrators();
         let (own, other) = (site.admin_session("hans", "1"), site.admin_session("hans", "2"));
         site.state.caller.session = Some(own.clone());
@@ -67,7 +67,7 @@ cases! {
         assert_eq!(site.signed_out([&own]), [true]);
     }
 
-    a_bulk_change_signs_out_the_whole_resolver_in_few_records(site) {
+    bulk_change_uses_a_resolver_wide_sign_out(site) {
         site.with_administrators();
         let (own, eva) = (site.admin_session("hans", "1"), site.admin_session("eva", "2"));
         let token = site.state.token("H1");

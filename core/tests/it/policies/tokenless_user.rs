@@ -59,7 +59,7 @@ cases! {
         assert_eq!(site.password_checks(), 0);
     }
 
-    passthru_ends_with_the_first_token(site) {
+    passthru_stops_once_the_user_has_a_token(site) {
         site.policy(p("passthru, otppin=1")).check("eva", "pw-eva", true);
         site.enroll("H1", "1234", "eva", "");
         site.check("eva", "pw-eva", false).check("eva", "pw-eva755224", true);
@@ -95,7 +95,7 @@ cases! {
         }
     }
 
-    details_of_passthru_name_the_user_but_no_token(site) {
+    passthru_details_include_the_user_but_no_token(site) {
         site.policy(p("passthru")).policy(p("detail_on_success").named("D").scope("authorization"));
         let verdict = site.verdict("eva", "pw-eva");
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
@@ -194,7 +194,7 @@ cases! {
 }
 
 #[test]
-fn naming_a_missing_token_does_not_lead_to_a_fallback() {
+fn requesting_an_unknown_token_does_not_trigger_a_fallback() {
     for (action, pass, token_type, serial) in
         [("passthru", "pw-hans", "totp", "NOPE"), ("passOnNoToken", "x", "bogus", "bogus")]
     {

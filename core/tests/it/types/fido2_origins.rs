@@ -118,7 +118,7 @@ fn bare_host_name_from_windows_is_accepted() {
 }
 
 #[test]
-fn the_allowed_models_apply_without_a_user_name() {
+fn authenticator_allowlist_applies_to_usernameless_logins() {
     let mut state = state();
     let mut device = register(&mut state, OTP).unwrap();
     for (model, accepted) in [("x", false), ("07070707-0707-0707-0707-070707070707", true)] {

@@ -26,7 +26,7 @@ fn state_at(offset: i64) -> TestState {
 }
 
 #[test]
-fn value_of_a_slot_is_accepted_once() {
+fn otp_is_accepted_once_per_time_slot() {
     let mut state = state_at(0);
     login(&mut state, "pin6ed4e4", true);
     assert_eq!(state.usage("A").next_counter, 129_612_120, "the last slot used");

@@ -164,7 +164,7 @@ fn challenge_expires() {
 }
 
 #[test]
-fn answering_the_newest_closes_older_ones() {
+fn answering_the_newest_challenge_closes_older_ones() {
     let mut state = state(QN08);
     let first = trigger(&mut state, &[("data", "11111111")]);
     let second = trigger(&mut state, &[("data", "22222222")]);
@@ -396,7 +396,7 @@ fn the_shared_secret_may_be_given() {
 }
 
 #[test]
-fn activation_falls_back_after_wrong_answers() {
+fn activation_is_reset_after_too_many_wrong_answers() {
     let mut state = TestState::with_users();
     let secret = rollout(&mut state)["sharedsecret"].clone();
     let first = enroll_detail(&mut state, &activation(CODE));

@@ -401,7 +401,7 @@ fn the_right_button_confirms_a_login() {
 
 /// The app never shows a request twice, so the next login needs a new one.
 #[test]
-fn a_wrong_button_or_a_bare_tap_ends_the_login() {
+fn wrong_or_missing_button_choice_fails_the_login() {
     let mut state = with_privacyidea_phone("presence");
     for presses_button in [true, false] {
         let (transaction, message) = trigger(&mut state, &[]);
@@ -422,7 +422,7 @@ fn a_wrong_button_or_a_bare_tap_ends_the_login() {
 }
 
 #[test]
-fn a_request_waits_only_for_a_tap() {
+fn login_waits_for_the_phone_only_in_tap_mode() {
     for (mode, wait) in [("presence", None), ("code", None), ("plain", Some(6))] {
         let mut state = with_privacyidea_phone(mode);
         login_policy(&mut state, "wait", "push_wait=6");
@@ -459,7 +459,7 @@ fn a_code_ties_the_phone_to_the_login() {
 }
 
 #[test]
-fn an_alarm_can_disable_the_token() {
+fn fraud_report_can_disable_the_token() {
     for disables in [false, true] {
         let mut state = with_privacyidea_phone("plain");
         let (transaction, _) = trigger(&mut state, &[]);
@@ -487,7 +487,7 @@ fn an_alarm_can_disable_the_token() {
 }
 
 #[test]
-fn a_new_phone_takes_over_when_it_has_sent_its_key() {
+fn new_phone_replaces_the_old_one_after_registering_its_key() {
     let mut state = with_privacyidea_phone("plain");
     trigger(&mut state, &[]);
     let nonce = poll_requests(&mut state)[0]["nonce"].clone();

@@ -141,7 +141,7 @@ fn upstream_user_is_the_configured_or_submitted_name() {
 
 /// The upstream challenge is wrapped in a local one, and the answer is forwarded with the upstream transaction id.
 #[test]
-fn challenges_of_the_other_server_are_passed_on() {
+fn upstream_challenges_are_relayed() {
     let mut state = with_token(&remote(Some(false)));
     mock_reply(&mut state, pin_query("theirs"), CHALLENGED);
     login(&mut state, "theirs", false);
@@ -392,7 +392,7 @@ fn one_accepting_server_is_enough() {
 
 /// Version 0.1.0 can only read plaintext passwords, so they stay unencrypted while such a node may be in the cluster.
 #[test]
-fn a_password_that_is_not_sealed_yet_works_and_can_be_sealed() {
+fn legacy_plaintext_password_works_and_can_be_encrypted() {
     let mut state = TestState::with_users();
     state.set_level(1);
     let url = "http://me:geheim@one.example";

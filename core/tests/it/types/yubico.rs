@@ -128,7 +128,7 @@ fn token_is_skipped_without_a_server_or_configuration() {
 }
 
 #[test]
-fn identity_is_required() {
+fn public_id_is_required() {
     assert_eq!(enroll_err(&yubico(None)), Refusal::MissingParameter("yubico.tokenid"));
     for id in ["", "vvincredibl"] {
         assert!(matches!(enroll_err(&yubico(Some(id))), Refusal::InvalidParameter { .. }), "{id:?}");

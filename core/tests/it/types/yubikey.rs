@@ -81,7 +81,7 @@ fn any_prefix_is_accepted_without_a_public_id() {
 
 /// An empty public id is valid, even if the token previously had one.
 #[test]
-fn a_key_without_public_identity_types_32_characters() {
+fn otp_without_a_public_id_has_32_characters() {
     let mut state = state(Some(PREFIX));
     enroll(&mut state, &Init { public_uid: Some(String::new()), ..init_for("yubikey", KEY) });
     assert_eq!(state.token("A").digits, 32);

@@ -20,7 +20,7 @@ fn request(previous: u64, entries: u64, committed: u64) -> proto::AppendRequest 
     }
 }
 
-fn notice(previous: u64, committed: u64) -> proto::AppendRequest {
+fn commit_update(previous: u64, committed: u64) -> proto::AppendRequest {
     proto::AppendRequest { is_notice: true, ..request(previous, 0, committed) }
 }
 
@@ -113,11 +113,11 @@ async fn commit_update_is_sent_once_or_piggybacked() {
     assert_eq!(member.sent(), []);
     member.append(request(7, 0, 7));
     member.append(request(7, 0, 7));
-    assert_eq!(member.sent(), [notice(7, 7)]);
+    assert_eq!(member.sent(), [commit_update(7, 7)]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn any_reply_but_success_ends_the_pipeline() {
+async fn unsuccessful_reply_closes_the_pipeline() {
     for result in [Conflict, HigherVote] {
         let mut member = Fixture::new();
         member.send_ahead(&request(7, 1, 7));
@@ -146,12 +146,12 @@ async fn in_flight_requests_and_bytes_are_bounded() {
         advance(COMMIT_NOTICE_WINDOW).await;
         member.append(request(7, 0, 7));
     }
-    assert_eq!(member.sent().len(), WINDOW);
+    assert_eq!(member.sent().len(), MAX_IN_FLIGHT_REQUESTS);
 
     let mut member = Fixture::new();
     for previous in 7..20 {
         let mut large = request(previous, 1, 7);
-        large.entries[0].payload = Some(proto::entry::Payload::Batch(vec![0; READ_BUDGET / 2].into()));
+        large.entries[0].payload = Some(proto::entry::Payload::Batch(vec![0; MAX_READ_BYTES / 2].into()));
         member.send_ahead(&large);
     }
     assert_eq!(member.sent().len(), 2);

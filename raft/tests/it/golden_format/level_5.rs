@@ -32,7 +32,7 @@ pub(super) const fn signed_out() -> Record {
 }
 
 #[test]
-fn entry_points_keep_their_numbers() {
+fn entry_point_encoding_is_stable() {
     check_enum(
         "entry_point",
         vec![

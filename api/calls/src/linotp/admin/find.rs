@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    Doc, ONE_SERIAL, OneOf, Secret, Text, optional, required, value, value_with,
+    Doc, ONE_SERIAL, OneOf, Secret, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
@@ -85,7 +85,7 @@ struct TotpMatch<'a> {
 
 pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
     "Finds the time at which a TOTP token generates an OTP.",
-    &[value_with::<bool, TotpMatch<'_>>()],
+    &[value_with_detail::<bool, TotpMatch<'_>>()],
 )
 .takes(&[
     ONE_SERIAL,

@@ -5,7 +5,7 @@
 use data_encoding::BASE64;
 use http::header::{AUTHORIZATION, HeaderMap, HeaderValue, WWW_AUTHENTICATE};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, value_with};
+use tessera_api_http::endpoint_doc::{Doc, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Message, Reply};
 use zeroize::Zeroizing;
@@ -14,7 +14,7 @@ use super::login::{Rejection, login_rejected, sign_in, start_session};
 
 pub(crate) const GETSESSION: Doc = Doc::new(
     "Starts an administrator session using HTTP Basic authentication.",
-    &[value_with::<bool, Message>(), value_with::<bool, Rejection>()],
+    &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()],
 )
 .notes("Sets the same cookies as `/admin/login`, plus `admin_session`, which later calls must pass as `session`.")
 .statuses(&[(401, "The username or password is missing or wrong, or the account requires a second factor.")]);

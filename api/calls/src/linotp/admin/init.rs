@@ -5,7 +5,7 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, Flag, Number, ONE_SERIAL, OneOf, Param, QR, Secret, Text, USER, optional,
-    required, value, value_with,
+    required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
@@ -63,7 +63,7 @@ struct Pairing<'a> {
     svg: String,
 }
 
-const COMMON: &[Param] = &[
+const COMMON_PARAMS: &[Param] = &[
     optional("type", Text, "token type (default: `hmac`)"),
     optional("serial", Text, "serial number; generated if omitted"),
     optional("prefix", Text, "prefix for a generated serial number"),
@@ -75,7 +75,7 @@ const COMMON: &[Param] = &[
     optional("scope", Text, "JSON listing the paths that the token is valid for"),
     optional("rollout", Text, "if present, the token is valid only for self-service"),
 ];
-const SEED: &[Param] = &[
+const SEED_PARAMS: &[Param] = &[
     optional("otpkey", Secret, "the seed in hex, or the password for type `pw`"),
     optional("genkey", OneOf(&["0", "1"]), "set to 1 to generate a seed"),
     optional("otplen", Number, "OTP length"),
@@ -109,7 +109,7 @@ const TYPE_PARAMS: &[Param] = &[
     optional("sopin", Secret, "`hmac` on a smart card: the security officer PIN"),
 ];
 
-const UPSTREAM: &[Param] = &[
+const UPSTREAM_PARAMS: &[Param] = &[
     optional("remote.server", Text, "`remote`: one or more URLs of the validation server"),
     optional("remote.path", Text, "`remote`: path to append to the URL; defaults to the request path"),
     optional("remote.serial", Text, "`remote`: serial number on the remote server"),
@@ -129,10 +129,10 @@ const UPSTREAM: &[Param] = &[
 
 pub(crate) const INIT: Doc = Doc::new(
     "Enrolls a token.",
-    &[value_with::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
+    &[value_with_detail::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
 )
 .notes("If the serial number exists, that token is reinitialised. Its type must match.")
-.takes(&[COMMON, USER, SEED, TYPE_PARAMS, UPSTREAM, QR]);
+.takes(&[COMMON_PARAMS, USER, SEED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR]);
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&mut call)?;
@@ -162,7 +162,7 @@ impl ReplyFormat {
             (Some(form), Some(url)) => {
                 qr_reply(form, url.expose(), self.width, self.alt.as_deref(), &detail_pairs(enrolled))
             }
-            _ => json(enrolled),
+            _ => enrollment_json(enrolled),
         }
     }
 }
@@ -177,11 +177,11 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(call.run(VerifyEnrollment { serial: call.params.owned("serial"), otp }).await?))
 }
 
-pub(crate) fn json(enrolled: &EnrolledToken) -> Reply {
+pub(crate) fn enrollment_json(enrolled: &EnrolledToken) -> Reply {
     let url = enrolled.otpauth_url.as_ref().map(|url| qr_image("OTPAuth Url", url));
     let detail = Detail {
         serial: enrolled.serial.as_str(),
-        otpkey: enrolled.seed_text.as_ref().map(seed),
+        otpkey: enrolled.seed_text.as_ref().map(seed_qr_image),
         enrollment_url: url.as_ref(),
         googleurl: url.as_ref(),
         type_fields: Members(
@@ -223,7 +223,7 @@ pub(crate) fn qr_url(enrolled: &EnrolledToken) -> Option<&SecretText> {
 }
 
 /// Renders the seed. The QR code omits the `seed://` prefix.
-fn seed(text: &SecretText) -> QrImage {
+fn seed_qr_image(text: &SecretText) -> QrImage {
     let bare = text.expose().strip_prefix("seed://").unwrap_or(text.expose());
     QrImage {
         order: "1",
@@ -244,7 +244,7 @@ mod tests {
     use super::*;
 
     fn body(enrolled: &EnrolledToken) -> Value {
-        serde_json::from_slice(&json(enrolled).body).unwrap()
+        serde_json::from_slice(&enrollment_json(enrolled).body).unwrap()
     }
 
     #[test]

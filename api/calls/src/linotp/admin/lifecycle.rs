@@ -2,7 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    Content, Doc, List, ONE_SERIAL, Param, SERIAL, Secret, USER, optional, required, value, value_with,
+    Content, Doc, List, ONE_SERIAL, Param, SERIAL, Secret, USER, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
@@ -21,7 +21,7 @@ fn count_reply(count: ChangeCount) -> Reply {
 }
 
 /// The number of tokens, with a reason if it is 0.
-const COUNT: Content = value_with::<u64, Message>();
+const COUNT: Content = value_with_detail::<u64, Message>();
 const NEW_PIN: Param = optional("pin", Secret, "a new PIN");
 
 pub(crate) const REMOVE: Doc =
@@ -45,7 +45,7 @@ pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
 }
 
 async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
-    let counts = call.run_selected(move |selection| SetActive { selection, active }).await?;
+    let counts = call.run_on_selected_tokens(move |selection| SetActive { selection, active }).await?;
     Ok(count_reply(ChangeCount::sum(counts)))
 }
 
@@ -74,6 +74,6 @@ pub(crate) const RESET: Doc =
     Doc::new("Resets token fail counters.", &[COUNT]).takes(&[SERIAL, USER]).listing();
 
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
-    let counts = call.run_selected(|selection| Reset { selection }).await?;
+    let counts = call.run_on_selected_tokens(|selection| Reset { selection }).await?;
     Ok(count_reply(ChangeCount::sum(counts)))
 }

@@ -60,7 +60,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
 
 pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
-    let (content, form) = file(&mut call.params)?;
+    let (content, form) = take_uploaded_file(&mut call.params)?;
     let (options, text) = match read(&mut call.params, content, &form) {
         Ok(read) => read,
         Err(ReadError::Json(refusal)) => return Err(refusal.into()),
@@ -129,7 +129,7 @@ async fn refuse(call: &Call, form: &ImportReplyFormat, problem: String) -> Resul
 }
 
 /// Returns the file content and the reply format.
-fn file(params: &mut Params) -> Result<(Vec<u8>, ImportReplyFormat), Refusal> {
+fn take_uploaded_file(params: &mut Params) -> Result<(Vec<u8>, ImportReplyFormat), Refusal> {
     let lines = params.text("report") == Some("lines");
     let (content, form) = match params.take_file("file") {
         Some((name, content)) => (content, ImportReplyFormat::Xml(name)),

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Secret, Text, optional, required, value_with};
+use tessera_api_http::endpoint_doc::{Doc, Secret, Text, optional, required, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
 use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin};
@@ -13,7 +13,7 @@ use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
 use tessera_core::secret::SecretText;
 
 pub(crate) const LOGIN: Doc =
-    Doc::new("Starts an administrator session.", &[value_with::<bool, Message>(), value_with::<bool, Rejection>()])
+    Doc::new("Starts an administrator session.", &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()])
         .notes("Sets the cookies `access_token_cookie` and `csrf_access_token`, plus copies with cluster-specific names.")
         .takes(&[&[
             required("username", Text, "username"),

@@ -3,12 +3,13 @@
 use tessera_api_http::auth::cookie;
 use tessera_api_http::auth::session::Session;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, value_with};
+use tessera_api_http::endpoint_doc::{Doc, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply};
 use tessera_core::decide::admins::session::RevokeSession;
 
-pub(crate) const LOGOUT: Doc = Doc::new("Ends the session on all nodes.", &[value_with::<bool, Message>()]);
+pub(crate) const LOGOUT: Doc =
+    Doc::new("Ends the session on all nodes.", &[value_with_detail::<bool, Message>()]);
 
 pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
     let reply = reply::success(true, 1, Some(Message::new("Logout successful")));

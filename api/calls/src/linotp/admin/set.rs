@@ -42,8 +42,9 @@ pub(crate) const SET: Doc = Doc::new("Changes properties of tokens.", &[value::<
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let changes = changes(&call.params)?;
-    let parts =
-        call.run_selected(move |selection| SetProperties { selection, changes: changes.clone() }).await?;
+    let parts = call
+        .run_on_selected_tokens(move |selection| SetProperties { selection, changes: changes.clone() })
+        .await?;
     let mut members: Vec<(String, u32)> = Vec::new();
     for (name, tokens) in parts.into_iter().flatten() {
         let name = format!("set {name}");

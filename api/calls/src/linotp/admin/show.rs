@@ -126,11 +126,11 @@ pub(crate) const SHOW: Doc =
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let csv = call.params.text("outform") == Some("csv");
     let structured = call.params.text("tokeninfo_format") == Some("json");
-    let page = list_tokens(&call, read(&call)).await?;
+    let page = list_tokens(&call, parse_request(&call)).await?;
     Ok(if csv { csv_reply(page) } else { json_reply(page, structured) })
 }
 
-fn read(call: &Call) -> ShowTokens {
+fn parse_request(call: &Call) -> ShowTokens {
     let params = &call.params;
     ShowTokens {
         serial: params.owned("serial"),

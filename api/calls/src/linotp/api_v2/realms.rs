@@ -47,7 +47,7 @@ pub(crate) const USERS: Doc = Doc::new("Searches the users of a realm.", &[strea
 
 /// The reply is on a single line, as for `admin/userlist`.
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
-    let page = Page::read_sized(&call.params)?;
+    let page = Page::read_or_first_page(&call.params)?;
     let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };
     let request = UserList { user, terms: terms(&call.params, &["page", "rp"]) };
     let (users, list) = call.run_list(request).await?;

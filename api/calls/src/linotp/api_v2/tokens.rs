@@ -169,7 +169,7 @@ impl Token {
     }
 }
 
-fn read(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
+fn parse_request(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
     let params = &call.params;
     let (page, size) = paging(params)?;
     if size == Some(0) && page > 0 {
@@ -231,7 +231,7 @@ pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()
     .listing();
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
-    let (show, page) = read(&call)?;
+    let (show, page) = parse_request(&call)?;
     let found = list_tokens(&call, show).await?;
     let is_long = found.rows.should_stream;
     let list = Paged {

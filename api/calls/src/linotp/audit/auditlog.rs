@@ -15,7 +15,7 @@ use tessera_node::audit::AuditLogRow;
 
 use super::{COLUMNS, RowFormat, quoted};
 
-const PAGE_ROWS: u64 = 15;
+const DEFAULT_PAGE_SIZE: u64 = 15;
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -83,8 +83,8 @@ pub(crate) const AUDITLOG: Doc = Doc::new("Lists the audit log, newest first.", 
 
 pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
     let page = call.params.number("page")?.unwrap_or(0);
-    let size = call.params.number("pageSize")?.unwrap_or(PAGE_ROWS);
-    let query = read(&call.params, page, size)?;
+    let size = call.params.number("pageSize")?.unwrap_or(DEFAULT_PAGE_SIZE);
+    let query = parse_query(&call.params, page, size)?;
     let (audit_log, found, permits) = find(&call, query).await?;
     let pages = if size == 0 { 1 } else { found.total.div_ceil(size) };
     let head = format!(
@@ -93,11 +93,11 @@ pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
         found.total
     );
     let (before, after) = reply::envelope_parts();
-    let format = RowFormat::json(before + &head, record, format!("]}}{after}"));
+    let format = RowFormat::json(before + &head, encode_record, format!("]}}{after}"));
     format.reply(audit_log, found.numbers, permits).await
 }
 
-fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
+fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
     let find_column =
         |name: &str| COLUMNS.iter().find(|(_, _, known)| *known == name).map(|(column, _, _)| *column);
     let mut conditions = Vec::new();
@@ -121,7 +121,7 @@ fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
     })
 }
 
-fn record(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<u8> {
+fn encode_record(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<u8> {
     fn non_empty(text: &str) -> Option<&str> {
         Some(text).filter(|text| !text.is_empty())
     }

@@ -22,10 +22,10 @@ const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
 const ATTACHMENT: HeaderValue = HeaderValue::from_static("attachment; filename=linotp-audit.csv");
 
 /// Rows per page unless the client specifies a number.
-const PAGE_ROWS: u64 = 15;
+const DEFAULT_PAGE_SIZE: u64 = 15;
 
 /// The names of a row's cells, in order.
-const CELLS: [&str; 17] = [
+const CELL_NAMES: [&str; 17] = [
     "number",
     "date",
     "sig_check",
@@ -114,7 +114,7 @@ pub(crate) const SEARCH: Doc =
     ]);
 
 pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
-    let (query, page) = read(&call.params)?;
+    let (query, page) = parse_query(&call.params)?;
     let criteria = filter::read(&call.params, true)?;
     let query = filter::apply(query, &criteria, &call.shared.node);
     let csv = call.params.text("outform") == Some("csv");
@@ -128,16 +128,16 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
         );
         return format.reply(audit_log, found.numbers, permits).await;
     }
-    let prefix = if with_names { line(&CELLS.map(Value::from)) } else { String::new() };
-    let row = |row: &AuditLogRow| line(&cells(row)).into_bytes();
+    let prefix = if with_names { csv_line(&CELL_NAMES.map(Value::from)) } else { String::new() };
+    let row = |row: &AuditLogRow| csv_line(&cells(row)).into_bytes();
     let format = RowFormat { content_type: CSV, prefix, separator: "", suffix: "\n".to_owned(), row };
     Ok(format.reply(audit_log, found.numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
 }
 
 /// Parses the query and the page number.
-pub(crate) fn read(params: &Params) -> Result<(Query, u64), Refusal> {
+pub(crate) fn parse_query(params: &Params) -> Result<(Query, u64), Refusal> {
     let number = |name| params.non_empty(name).and_then(|text| text.trim().parse().ok()).filter(|n| *n > 0);
-    let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(PAGE_ROWS));
+    let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(DEFAULT_PAGE_SIZE));
     let paged = params.has("page") || params.has("rp");
     let (skip, take) = if paged { ((page - 1).saturating_mul(rows), rows) } else { (0, u64::MAX) };
     let sort = params.non_empty("sortname").map(|name| column("sortname", name));
@@ -215,11 +215,11 @@ fn cells(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<Value> {
 
 fn json_row(row: &AuditLogRow, with_names: bool) -> Vec<u8> {
     let reason = row.row.failure_reason().map(FailureReason::code);
-    one_line(&Row { id: row.number, cell: cells(row), data: with_names.then_some(CELLS), reason })
+    one_line(&Row { id: row.number, cell: cells(row), data: with_names.then_some(CELL_NAMES), reason })
 }
 
 /// Formats a CSV line as comma-separated JSON strings and numbers.
-fn line(values: &[Value]) -> String {
+fn csv_line(values: &[Value]) -> String {
     let cells = values.iter().map(|value| match value.as_str() {
         Some(text) => quoted_cell(text),
         None => value.to_string(),
@@ -234,7 +234,7 @@ mod tests {
     use super::*;
 
     fn query(text: &str) -> Result<(Query, u64), Refusal> {
-        read(&decode(Some(text), BodyKind::None, b"").unwrap())
+        parse_query(&decode(Some(text), BodyKind::None, b"").unwrap())
     }
 
     fn conditions(text: &str) -> Vec<(Column, bool)> {
@@ -273,7 +273,7 @@ mod tests {
     #[test]
     fn csv_cells_are_json_with_formulas_escaped() {
         // python3: json.dumps([5, "a'b'", "é"], separators=(",", ":"))[1:-1]
-        assert_eq!(line(&[json!(5), json!("a\"b\""), json!("\u{e9}")]), "5,\"a'b'\",\"\\u00e9\"\n");
-        assert_eq!(line(&[json!(-1), json!("=1+1"), json!("-1")]), "-1,\"'=1+1\",\"-1\"\n");
+        assert_eq!(csv_line(&[json!(5), json!("a\"b\""), json!("\u{e9}")]), "5,\"a'b'\",\"\\u00e9\"\n");
+        assert_eq!(csv_line(&[json!(-1), json!("=1+1"), json!("-1")]), "-1,\"'=1+1\",\"-1\"\n");
     }
 }

@@ -34,7 +34,7 @@ pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
     let request = GetOtps { serial: call.params.owned("serial"), count };
     let list = call.run(request).await.map_err(|failure| map_failure("getmultiotp", failure))?;
     if call.params.non_empty("view").is_some() {
-        return Ok(uncached(Reply::html(page(&list))));
+        return Ok(uncached(Reply::html(printable_page(&list))));
     }
     Ok(uncached(reply::success(render(&list), 0, NO_DETAIL)))
 }
@@ -62,7 +62,7 @@ enum MultiOtpResponse<'a> {
 fn render(list: &OtpList) -> Listed<'_> {
     let (otps, steps) = match &list.values {
         UpcomingOtps::Counters(values) => {
-            (values.iter().map(|(counter, otp)| (counter.to_string(), plain(otp))).collect(), None)
+            (values.iter().map(|(counter, otp)| (counter.to_string(), plain_otp(otp))).collect(), None)
         }
         UpcomingOtps::Steps { values, shift, length } => {
             let entries = values.iter().map(|(step, begins, otp)| {
@@ -74,7 +74,7 @@ fn render(list: &OtpList) -> Listed<'_> {
             (entries.collect(), Some((*shift, *length)))
         }
         UpcomingOtps::Days(values) => {
-            (values.iter().map(|(date, otp)| (day(*date), plain(otp))).collect(), None)
+            (values.iter().map(|(date, otp)| (day(*date), plain_otp(otp))).collect(), None)
         }
     };
     Listed {
@@ -87,7 +87,7 @@ fn render(list: &OtpList) -> Listed<'_> {
     }
 }
 
-fn plain(otp: &SecretText) -> MultiOtpResponse<'_> {
+fn plain_otp(otp: &SecretText) -> MultiOtpResponse<'_> {
     MultiOtpResponse::Value(otp.expose())
 }
 
@@ -97,7 +97,7 @@ fn day(DateTime { year, month, day, .. }: DateTime) -> String {
 }
 
 /// Renders a printable table.
-fn page(list: &OtpList) -> String {
+fn printable_page(list: &OtpList) -> String {
     let (head, rows): (_, Vec<(String, &str)>) = match &list.values {
         UpcomingOtps::Counters(values) => {
             ("Counter", values.iter().map(|(counter, otp)| (counter.to_string(), otp.expose())).collect())

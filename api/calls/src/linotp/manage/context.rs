@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, value_with};
+use tessera_api_http::endpoint_doc::{Doc, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, PRODUCT, Reply};
 use tessera_core::decide::admins::own_permissions::AdminContext;
@@ -29,7 +29,7 @@ struct Permissions {
 }
 
 pub(crate) const CONTEXT: Doc =
-    Doc::new("Returns your identity and permissions.", &[value_with::<bool, Context>()]);
+    Doc::new("Returns your identity and permissions.", &[value_with_detail::<bool, Context>()]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
     let view = call.run(AdminContext).await?;

@@ -43,7 +43,7 @@ pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
 fn cell(user: &ListedUser, column: &str) -> String {
     match column {
         "username" => user.entry.login.clone(),
-        "useridresolver" => resolver(user.resolver.as_str()),
+        "useridresolver" => resolver_label(user.resolver.as_str()),
         "userid" => user.entry.user_id.to_string(),
         other => user.entry.attributes.get(other).cloned().unwrap_or_default(),
     }
@@ -54,7 +54,7 @@ fn row(user: &ListedUser) -> Row<[String; 8]> {
 }
 
 /// Formats `useridresolver.<class>.IdResolver.<name>` as `name (class)`.
-fn resolver(spec: &str) -> String {
+fn resolver_label(spec: &str) -> String {
     let name = spec.rsplit('.').next().unwrap_or_default();
     let class = spec.split('.').nth(1).unwrap_or_default();
     format!("{name} ({class})")
@@ -66,6 +66,6 @@ mod tests {
 
     #[test]
     fn resolvers_are_shown_with_their_class() {
-        assert_eq!(resolver("useridresolver.LDAPIdResolver.IdResolver.corp"), "corp (LDAPIdResolver)");
+        assert_eq!(resolver_label("useridresolver.LDAPIdResolver.IdResolver.corp"), "corp (LDAPIdResolver)");
     }
 }

@@ -20,7 +20,7 @@ use tessera_core::policy::catalogue::access::SHOW;
 
 use super::{REALMS, requested_statuses};
 
-const PAGE_ROWS: usize = 50;
+const DEFAULT_PAGE_SIZE: usize = 50;
 
 /// A report in the list. Fields for which Tessera has no data are empty.
 #[derive(Serialize, JsonSchema)]
@@ -54,7 +54,7 @@ impl From<ReportRowV1> for Listed {
 }
 
 /// Sortable columns. Sorting by a column that is always empty keeps the stored order.
-const SORTABLE: [&str; 9] =
+const SORTABLE_COLUMNS: [&str; 9] =
     ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "description", "session"];
 
 #[derive(Serialize, JsonSchema)]
@@ -70,7 +70,7 @@ pub(crate) const SHOW_DOC: Doc =
         REALMS,
         optional("status", Text, "comma-separated states (default: all)"),
         optional("date", Text, "earliest report date, `YYYY-MM-DD`"),
-        optional("sortby", OneOf(&SORTABLE), "column to sort by (default: `timestamp`)"),
+        optional("sortby", OneOf(&SORTABLE_COLUMNS), "column to sort by (default: `timestamp`)"),
         optional("sortdir", OneOf(&["asc", "desc"]), "sort direction"),
         optional("page", Number, "page number, starting at 1; omit for all rows"),
         optional("pagesize", Number, "reports per page (default: 50)"),
@@ -84,8 +84,8 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let page = params.number::<usize>("page")?.map(|page| page.max(1));
     let size = params.number::<usize>("pagesize")?.filter(|size| *size > 0);
     let sort = params.non_empty("sortby").unwrap_or("timestamp").to_owned();
-    if !SORTABLE.contains(&sort.as_str()) {
-        return Err(invalid("sortby", &format!("expected one of {}", SORTABLE.join(", "))).into());
+    if !SORTABLE_COLUMNS.contains(&sort.as_str()) {
+        return Err(invalid("sortby", &format!("expected one of {}", SORTABLE_COLUMNS.join(", "))).into());
     }
     let descending = params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
     let csv = params.text("outform") == Some("csv");
@@ -99,14 +99,14 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     reports.for_each(add_report).await?;
     let numbers = order.into_row_numbers(descending);
     let total = numbers.len();
-    let size = size.unwrap_or(if page.is_some() { PAGE_ROWS } else { total.max(1) });
+    let size = size.unwrap_or(if page.is_some() { DEFAULT_PAGE_SIZE } else { total.max(1) });
     let first = page.map_or(0, |page| (page - 1).saturating_mul(size));
     let take = if page.is_some() { size } else { total };
     let numbers: Vec<u64> = numbers.into_iter().skip(first).take(take).collect();
     let count = numbers.len();
     let rows = reports.rows(numbers).await?.map(|report| report.map(Listed::from));
     if csv {
-        return Ok(table(count, rows));
+        return Ok(csv_reply(count, rows));
     }
     let detail =
         Paging { pages: total.div_ceil(size), pagesize: size, report_rows: total, page: page.unwrap_or(1) };
@@ -156,13 +156,13 @@ const COLUMNS: [&str; 9] =
     ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "session", "description"];
 
 /// Renders reports as CSV, with a comma after every field, including the last.
-fn table(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send + 'static) -> Reply {
+fn csv_reply(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send + 'static) -> Reply {
     let write = move |out: &mut dyn io::Write| {
         for (index, row) in rows.enumerate() {
             if index == 0 {
                 writeln!(out, "{}", COLUMNS.map(|name| format!("\"{name}\",")).concat())?;
             }
-            out.write_all(line(&row?).as_bytes())?;
+            out.write_all(csv_line(&row?).as_bytes())?;
         }
         Ok(())
     };
@@ -170,7 +170,7 @@ fn table(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send + '
         .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment; filename=linotp-reports.csv"))
 }
 
-fn line(row: &Listed) -> String {
+fn csv_line(row: &Listed) -> String {
     let Listed { timestamp, event, realm, parameter, value, count, detail, session, description } = row;
     let mut text = String::new();
     for field in [timestamp, event, realm, parameter, *value] {
@@ -199,14 +199,14 @@ mod tests {
             status: "total".into(),
             count: 3,
         };
-        let text = table(1, [Ok(Listed::from(row))].into_iter());
+        let text = csv_reply(1, [Ok(Listed::from(row))].into_iter());
         let text = std::str::from_utf8(&text.body).unwrap();
         let (head, line) = text.split_once('\n').unwrap();
         assert!(head.starts_with("\"timestamp\",\"event\",") && head.ends_with("\"description\","));
         let expected =
             "\"1970-01-01T00:00:00.000+00:00\",\"token_init\",\"corp\",\"total\",\"\",3,\"\",\"\",\"\",\n";
         assert_eq!(line, expected);
-        assert!(table(0, std::iter::empty()).body.is_empty());
+        assert!(csv_reply(0, std::iter::empty()).body.is_empty());
     }
 
     #[test]

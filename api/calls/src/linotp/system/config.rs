@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, Flag, Number, Text, optional, required, value, value_with,
+    AnyJson, Doc, Flag, Number, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
@@ -15,7 +15,7 @@ use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, S
 use tessera_core::time_zone::WallTime;
 
 /// Replies with an object that maps each name to `true`.
-fn all_true(names: impl IntoIterator<Item = String>) -> Reply {
+fn success_per_name_reply(names: impl IntoIterator<Item = String>) -> Reply {
     reply::value(Members(names.into_iter().map(|name| (name, true)).collect()))
 }
 
@@ -38,7 +38,7 @@ impl From<WallTime> for PolicyClock {
 }
 
 pub(crate) const SET_CONFIG: Doc =
-    Doc::new("Sets configuration entries.", &[value_with::<Members<bool>, PolicyClock>()])
+    Doc::new("Sets configuration entries.", &[value_with_detail::<Members<bool>, PolicyClock>()])
         .notes("Pass a single entry as `key` and `value`, or several entries as one parameter each.")
         .takes(&[&[
             optional("key", Text, "name of a single entry"),
@@ -76,7 +76,7 @@ pub(crate) const SET_DEFAULT: Doc =
 
 pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
     let names = call.run(SetDefault { parameters: param_map(&call.params) }).await?;
-    Ok(all_true(names.into_iter().map(|name| format!("set {name}"))))
+    Ok(success_per_name_reply(names.into_iter().map(|name| format!("set {name}"))))
 }
 
 pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
@@ -95,5 +95,5 @@ pub(crate) const DEL_CONFIG: Doc = Doc::new("Removes a configuration entry.", &[
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
     let key = call.run(DelConfig { key: call.params.owned("key") }).await?;
-    Ok(all_true([format!("delConfig {key}")]))
+    Ok(success_per_name_reply([format!("delConfig {key}")]))
 }

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    Doc, Flag, OneOf, Param, Secret, Text, optional, required, value, value_with,
+    Doc, Flag, OneOf, Param, Secret, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Message, Reply, ReplyOutcome};
@@ -104,7 +104,7 @@ pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DEL_PROVIDER: Doc =
-    Doc::new("Removes a provider unless a policy refers to it.", &[value_with::<bool, Message>()])
+    Doc::new("Removes a provider unless a policy refers to it.", &[value_with_detail::<bool, Message>()])
         .takes(&[&[TYPE, NAME, MANAGED]]);
 
 pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
@@ -112,16 +112,18 @@ pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
     Ok(change_reply(call.run(DelProvider(target)).await?))
 }
 
-pub(crate) const SET_DEFAULT_PROVIDER: Doc =
-    Doc::new("Sets the provider to use when no policy specifies one.", &[value_with::<bool, Message>()])
-        .takes(&[&[TYPE, NAME, MANAGED]]);
+pub(crate) const SET_DEFAULT_PROVIDER: Doc = Doc::new(
+    "Sets the provider to use when no policy specifies one.",
+    &[value_with_detail::<bool, Message>()],
+)
+.takes(&[&[TYPE, NAME, MANAGED]]);
 
 pub(crate) async fn set_default_provider(mut call: Call) -> Result<Reply, Failure> {
     let target = provider_ref(&mut call);
     Ok(change_reply(call.run(SetDefaultProvider(target)).await?))
 }
 
-pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with::<bool, Message>()])
+pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with_detail::<bool, Message>()])
     .notes(
         "Without `to`, checks connectivity and credentials. With `to`, sends a message, which requires permission to \
          write the configuration.",

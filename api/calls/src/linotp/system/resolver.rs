@@ -15,7 +15,7 @@ use tessera_core::decide::users::resolver::{
 use super::config::param_map;
 
 /// Parameters of `setResolver` that are common to all resolver types.
-const COMMON: [&str; 4] = ["name", "type", "previous_name", "readonly"];
+const COMMON_PARAMS: [&str; 4] = ["name", "type", "previous_name", "readonly"];
 
 /// A resolver in the list.
 #[derive(Serialize, JsonSchema)]
@@ -71,7 +71,7 @@ pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let text = |name: &str| params.text(name).map(str::to_owned);
     let mut parameters = param_map(params);
-    parameters.retain(|name, _| !COMMON.contains(&name.as_str()));
+    parameters.retain(|name, _| !COMMON_PARAMS.contains(&name.as_str()));
     let request = SetResolver {
         name: text("name"),
         kind: text("type"),

@@ -3,7 +3,9 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, OneOf, Text, optional, required, value, value_with};
+use tessera_api_http::endpoint_doc::{
+    Content, Doc, OneOf, Text, optional, required, value, value_with_detail,
+};
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
 use tessera_api_ops::license_upload::read_license;
@@ -22,7 +24,7 @@ struct Reason {
 }
 
 pub(crate) const IS_SUPPORT_VALID: Doc =
-    Doc::new("Checks whether the subscription is valid.", &[value_with::<bool, Reason>()])
+    Doc::new("Checks whether the subscription is valid.", &[value_with_detail::<bool, Reason>()])
         .notes("Returns true if no subscription file is installed.");
 
 pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {

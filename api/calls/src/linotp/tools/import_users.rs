@@ -71,7 +71,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
         None
     };
     let is_plain = call.params.is_set("passwords_in_plaintext");
-    let mut users = run_blocking(|| read(&call.params, content, is_plain))?;
+    let mut users = run_blocking(|| read_uploaded_users(&call.params, content, is_plain))?;
     drop(import_permit);
     let dry_run = call.params.is_set("dryrun");
     if is_plain {
@@ -85,7 +85,11 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
 }
 
 /// Parses the users and checks that they fit within the storage limit.
-fn read(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<Vec<ManagedUser>, Refusal> {
+fn read_uploaded_users(
+    params: &Params,
+    content: Vec<u8>,
+    is_plain: bool,
+) -> Result<Vec<ManagedUser>, Refusal> {
     let to_refusal = |problem: &dyn Display| Refusal::Other(problem.to_string());
     let form = file_format(params)?;
     let text = decode_text(content, params.text("encoding").unwrap_or_default())
@@ -114,8 +118,8 @@ fn file_format(params: &Params) -> Result<UserFileFormat, Refusal> {
     }
     let mut form = UserFileFormat::default();
     if let UserFileFormat::Csv { delimiter, quote, skip_header, columns } = &mut form {
-        *delimiter = character(params, "delimiter")?;
-        *quote = character(params, "quotechar")?.unwrap_or(*quote);
+        *delimiter = char_param(params, "delimiter")?;
+        *quote = char_param(params, "quotechar")?.unwrap_or(*quote);
         *skip_header = params.is_set("skip_header");
         if let Some(mapping) = params.non_empty("column_mapping") {
             *columns = Some(parse_column_mapping(mapping)?);
@@ -124,7 +128,7 @@ fn file_format(params: &Params) -> Result<UserFileFormat, Refusal> {
     Ok(form)
 }
 
-fn character(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
+fn char_param(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
     let Some(text) = params.text(name).filter(|text| !text.is_empty()) else { return Ok(None) };
     let mut characters = text.chars();
     match (characters.next(), characters.next()) {

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Secret, required, value_with};
+use tessera_api_http::endpoint_doc::{Doc, Secret, required, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
@@ -13,13 +13,15 @@ struct Text {
     detail: &'static str,
 }
 
-pub(crate) const SET_PASSWORD: Doc =
-    Doc::new("Changes your own password, if you are a local administrator.", &[value_with::<bool, Text>()])
-        .notes("This ends your sessions.")
-        .takes(&[&[
-            required("old_password", Secret, "current password"),
-            required("new_password", Secret, "new password, at least 8 characters"),
-        ]]);
+pub(crate) const SET_PASSWORD: Doc = Doc::new(
+    "Changes your own password, if you are a local administrator.",
+    &[value_with_detail::<bool, Text>()],
+)
+.notes("This ends your sessions.")
+.takes(&[&[
+    required("old_password", Secret, "current password"),
+    required("new_password", Secret, "new password, at least 8 characters"),
+]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
     let (old, new) = (call.params.take_secret("old_password"), call.params.take_secret("new_password"));

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, ONE_SERIAL, QR, Secret, Text, optional, required, value, value_with,
+    AnyJson, Doc, ONE_SERIAL, QR, Secret, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, image_tag};
@@ -35,24 +35,22 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     Ok(form.reply(&enrolled))
 }
 
-pub(crate) const BEGIN: Doc =
-    Doc::new("Returns fresh passkey creation options for a token.", &[value_with::<bool, AnyJson>()])
+pub(crate) const BEGIN_PASSKEY: Doc =
+    Doc::new("Returns fresh passkey creation options for a token.", &[value_with_detail::<bool, AnyJson>()])
         .takes(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn begin(call: Call) -> Result<Reply, Failure> {
-    Ok(init::json(
+    Ok(init::enrollment_json(
         &call
             .run_in_session("fido2_activate_begin", EnrollmentStep::Renew(call.params.owned("serial")))
             .await?,
     ))
 }
 
-pub(crate) const FINISH: Doc =
-    Doc::new("Registers a passkey created by the browser.", &[value_with::<bool, AnyJson>()]).takes(&[
-        SESSION,
-        ONE_SERIAL,
-        &[required("attestationResponse", Text, "the browser's response as JSON")],
-    ]);
+pub(crate) const FINISH_PASSKEY: Doc =
+    Doc::new("Registers a passkey created by the browser.", &[value_with_detail::<bool, AnyJson>()]).takes(
+        &[SESSION, ONE_SERIAL, &[required("attestationResponse", Text, "the browser's response as JSON")]],
+    );
 
 pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
     let action = EnrollmentStep::Register {
@@ -60,7 +58,7 @@ pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
         attestation: call.params.owned("attestationResponse"),
         pin: None,
     };
-    Ok(init::json(&call.run_in_session("fido2_activate_finish", action).await?))
+    Ok(init::enrollment_json(&call.run_in_session("fido2_activate_finish", action).await?))
 }
 
 pub(crate) const OCRA: Doc = Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<AnyJson>()])

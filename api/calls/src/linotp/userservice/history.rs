@@ -36,7 +36,7 @@ pub(crate) const HISTORY: Doc =
         .extra_params("same parameters as `/audit/search`");
 
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
-    let (query, page) = search::read(&call.params)?;
+    let (query, page) = search::parse_query(&call.params)?;
     let (rows, total) = own_rows(&call, query).await?;
     let row = |AuditLogRow { number, row, .. }: AuditLogRow| {
         let date = timestamp(row.at).replace('T', " ").replace("+00:00", "000");

@@ -33,7 +33,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Post "/userservice/activate_check_status", User => verify::{status, STATUS};
         Post "/userservice/activateocratoken", User => enroll::{ocra, OCRA};
         Post "/userservice/finishocra2token", User => verify::{finish_ocra, FINISH_OCRA};
-        Post "/userservice/fido2_activate_begin", User => enroll::{begin, BEGIN};
-        Post "/userservice/fido2_activate_finish", User => enroll::{finish, FINISH};
+        Post "/userservice/fido2_activate_begin", User => enroll::{begin, BEGIN_PASSKEY};
+        Post "/userservice/fido2_activate_finish", User => enroll::{finish, FINISH_PASSKEY};
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, ONE_SERIAL, Secret, TRANSACTION, Text, optional, required, value, value_with,
+    AnyJson, Doc, ONE_SERIAL, Secret, TRANSACTION, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
@@ -16,9 +16,21 @@ use tessera_core::decision::Refusal;
 use super::{SESSION, response};
 use crate::linotp::validate::{self, check_status};
 
-pub(crate) const VERIFY: Doc = Doc::new("Tests one of the user's tokens.", &[value_with::<bool, AnyJson>()])
-    .notes("`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.")
-    .takes(&[SESSION, TRANSACTION, &[optional("serial", Text, "token serial number"), optional("otp", Secret, "the OTP or challenge response")]]);
+pub(crate) const VERIFY: Doc = Doc::new(
+    "Tests one of the user's tokens.",
+    &[value_with_detail::<bool, AnyJson>()],
+)
+.notes(
+    "`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.",
+)
+.takes(&[
+    SESSION,
+    TRANSACTION,
+    &[
+        optional("serial", Text, "token serial number"),
+        optional("otp", Secret, "the OTP or challenge response"),
+    ],
+]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let (serial, transaction) = (call.params.owned("serial"), call.params.transaction().map(str::to_owned));
@@ -72,7 +84,7 @@ fn refusal_as_false(result: Result<Reply, Failure>) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ACTIVATE: Doc =
-    Doc::new("Issues the first challenge to a paired phone.", &[value_with::<bool, AnyJson>()])
+    Doc::new("Issues the first challenge to a paired phone.", &[value_with_detail::<bool, AnyJson>()])
         .takes(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
@@ -87,13 +99,11 @@ pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
     }))
 }
 
-pub(crate) const STATUS: Doc =
-    Doc::new("Checks whether a phone has answered its first challenge.", &[value_with::<bool, AnyJson>()])
-        .takes(&[
-            SESSION,
-            TRANSACTION,
-            &[optional("use_offline", Text, "if present, include offline login data")],
-        ]);
+pub(crate) const STATUS: Doc = Doc::new(
+    "Checks whether a phone has answered its first challenge.",
+    &[value_with_detail::<bool, AnyJson>()],
+)
+.takes(&[SESSION, TRANSACTION, &[optional("use_offline", Text, "if present, include offline login data")]]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let transaction = Some(call.params.transaction().unwrap_or_default().to_owned());

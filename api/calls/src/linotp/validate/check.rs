@@ -5,7 +5,7 @@ use std::convert::identity;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, Param, QR, Secret, Text, USER, optional, value_with,
+    AnyJson, Content, Doc, Flag, Param, QR, Secret, Text, USER, optional, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
@@ -30,8 +30,11 @@ const RESERVED_PARAMS: [&str; 10] = [
     "auth_info",
 ];
 
-const CHECK_REPLIES: &[Content] =
-    &[value_with::<bool, Members<AnyJson>>(), Content::Other("text/html"), Content::Other("image/png")];
+const CHECK_REPLIES: &[Content] = &[
+    value_with_detail::<bool, Members<AnyJson>>(),
+    Content::Other("text/html"),
+    Content::Other("image/png"),
+];
 
 /// Parameters shared by all checks, apart from the user.
 pub(super) const OPTIONS: &[Param] = &[

@@ -1,7 +1,7 @@
 //! `ANY /validate/check_s`: check by serial.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, QR, USER, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, QR, USER, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply, false_status};
 use tessera_core::decide::login::validate::{Check, CheckSerial};
@@ -14,7 +14,7 @@ use super::response::{QrOptions, render};
 pub(crate) const CHECK_S: Doc = Doc::new(
     "Checks the OTP of a token.",
     &[
-        value_with::<bool, Members<AnyJson>>(),
+        value_with_detail::<bool, Members<AnyJson>>(),
         Content::FalseStatus,
         Content::Other("text/html"),
         Content::Other("image/png"),

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, Secret, TRANSACTION, Text, USER, optional, value_with};
+use tessera_api_http::endpoint_doc::{
+    AnyJson, Doc, Secret, TRANSACTION, Text, USER, optional, value_with_detail,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
@@ -37,7 +39,7 @@ struct Token<'a> {
 }
 
 pub(crate) const CHECK_STATUS: Doc =
-    Doc::new("Returns the status of challenges.", &[value_with::<bool, Members<AnyJson>>()])
+    Doc::new("Returns the status of challenges.", &[value_with_detail::<bool, Members<AnyJson>>()])
         .notes("`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete when one is `closed` with `valid_tan`.")
         .takes(&[
             TRANSACTION,

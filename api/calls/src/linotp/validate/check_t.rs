@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, QR, Secret, TRANSACTION, Text, optional, required, value_with,
+    AnyJson, Content, Doc, Flag, QR, Secret, TRANSACTION, Text, optional, required, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
@@ -26,8 +26,8 @@ struct Value {
 pub(crate) const CHECK_T: Doc = Doc::new(
     "Checks the answer to a challenge.",
     &[
-        value_with::<Value, Members<AnyJson>>(),
-        value_with::<bool, Members<AnyJson>>(),
+        value_with_detail::<Value, Members<AnyJson>>(),
+        value_with_detail::<bool, Members<AnyJson>>(),
         Content::Other("text/html"),
         Content::Other("image/png"),
     ],

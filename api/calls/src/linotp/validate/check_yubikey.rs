@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, Secret, required, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, Secret, required, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::CheckYubikey;
@@ -12,7 +12,7 @@ use super::detail::{fields, merge_fields};
 use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
-    Doc::new("Checks a YubiKey OTP.", &[value_with::<bool, Members<AnyJson>>()])
+    Doc::new("Checks a YubiKey OTP.", &[value_with_detail::<bool, Members<AnyJson>>()])
         .takes(&[&[required("pass", Secret, "PIN followed by the YubiKey OTP, which identifies the token")]])
         .extra_params("an option specific to the token type");
 

@@ -5,7 +5,7 @@ use http::header::CONTENT_TYPE;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, bare_as, path_param};
+use tessera_api_http::endpoint_doc::{Doc, bare_with_media_type, path_param};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::login::u2f_facets::TrustedFacets;
@@ -32,16 +32,18 @@ struct Version {
     minor: u32,
 }
 
-pub(crate) const FACETS: Doc =
-    Doc::new("Lists the trusted U2F facets of the default realm.", &[bare_as::<Trusted>(MEDIA_TYPE)])
-        .notes("Set by the `u2f_valid_facets` policy.");
+pub(crate) const FACETS: Doc = Doc::new(
+    "Lists the trusted U2F facets of the default realm.",
+    &[bare_with_media_type::<Trusted>(MEDIA_TYPE)],
+)
+.notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn facets(call: Call) -> Result<Reply, Failure> {
     facets_reply(&call, None).await
 }
 
 pub(crate) const FACETS_OF_REALM: Doc =
-    Doc::new("Lists the trusted U2F facets of a realm.", &[bare_as::<Trusted>(MEDIA_TYPE)])
+    Doc::new("Lists the trusted U2F facets of a realm.", &[bare_with_media_type::<Trusted>(MEDIA_TYPE)])
         .takes(&[&[path_param("realm", "the realm")]])
         .notes("Set by the `u2f_valid_facets` policy.");
 

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, OneOf, Param, Text, bare, optional, value_with};
+use tessera_api_http::endpoint_doc::{Content, Doc, OneOf, Param, Text, bare, optional, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::login::passkey::{
@@ -38,7 +38,7 @@ pub(crate) struct Detail<'a> {
 }
 
 pub(crate) const INITIALIZE: Doc =
-    Doc::new("Issues a challenge for a usernameless passkey login.", &[value_with::<bool, Detail<'_>>(), Content::Failure])
+    Doc::new("Issues a challenge for a usernameless passkey login.", &[value_with_detail::<bool, Detail<'_>>(), Content::Failure])
         .notes("Send the response to `/validate/check`. Nothing is stored, and `value` is false because no user has logged in yet.")
         .takes(&[&[
             optional("type", OneOf(&["passkey"]), "the kind of challenge"),
@@ -77,7 +77,7 @@ struct Related {
     origins: Vec<String>,
 }
 
-pub(crate) const RELATED: Doc =
+pub(crate) const RELATED_ORIGINS: Doc =
     Doc::new("Lists the other origins on which this site's passkeys may be used.", &[bare::<Related>()])
         .notes("Set by the `fido2_origins` policy. Must be reachable on the passkeys' domain.");
 

@@ -21,11 +21,11 @@ pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-const DECISION: &[Param] = &[required("signature", Text, "the app's signature")];
+const SIGNATURE_PARAMS: &[Param] = &[required("signature", Text, "the app's signature")];
 
 pub(crate) const ACCEPT: Doc =
     Doc::new("Confirms a login with the app of a `push` token.", &[value::<bool>()])
-        .takes(&[TRANSACTION, DECISION]);
+        .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
 
 pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
     decide(&call, true).await
@@ -34,7 +34,7 @@ pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
 pub(crate) const REJECT: Doc =
     Doc::new("Declines a login with the app of a `push` token.", &[value::<bool>()])
         .notes("`true` means that the rejection was recorded.")
-        .takes(&[TRANSACTION, DECISION]);
+        .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
 
 pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {
     decide(&call, false).await

@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn qr_form_needs_a_value_and_a_challenge() {
+    fn qr_reply_requires_qr_parameter_and_challenge() {
         let params = |query: &str| decode(Some(query), BodyKind::None, b"").unwrap();
         assert!(QrOptions::read(&params("qr=")).is_none());
         let options = QrOptions::read(&params("qr=img&width=99")).unwrap();

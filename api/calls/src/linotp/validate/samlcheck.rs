@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
 use tessera_core::decide::login::validate::{CheckSaml, SamlVerdict};
@@ -22,7 +22,7 @@ struct Value {
 
 pub(crate) const SAMLCHECK: Doc = Doc::new(
     "Checks a user's OTP and returns their attributes.",
-    &[value_with::<Value, Members<AnyJson>>(), value_with::<bool, Members<AnyJson>>()],
+    &[value_with_detail::<Value, Members<AnyJson>>(), value_with_detail::<bool, Members<AnyJson>>()],
 )
 .notes("`attributes` is filled when `allowSamlAttributes` is `True` and the login succeeds.")
 .takes(&[USER, OPTIONS])

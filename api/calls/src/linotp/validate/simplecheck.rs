@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bodies_are_exact() {
+    fn reply_bodies_match_byte_for_byte() {
         assert_eq!(&render(&Verdict { accepted: true, ..Verdict::default() }).body[..], b":-)");
         assert_eq!(&render(&Verdict::default()).body[..], b":-(");
         let one = ChallengedToken {

@@ -1,7 +1,7 @@
 //! `ANY /validate/smspin`: sends an SMS if the PIN is correct.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
 use tessera_core::decide::login::validate::{Check, Verdict};
@@ -13,7 +13,7 @@ use super::response::{login_failed, render};
 const TOKEN_TYPE: &str = "sms";
 
 pub(crate) const SMSPIN: Doc =
-    Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with::<bool, Members<AnyJson>>()])
+    Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with_detail::<bool, Members<AnyJson>>()])
         .notes("`true` means that the SMS is being sent.")
         .takes(&[USER, OPTIONS])
         .extra_params("an option specific to the token type");

@@ -14,9 +14,9 @@ const NOW: UnixMillis = UnixMillis::from_seconds(1_000_000);
 const LIFETIME: Lifetime = Lifetime { expires: 1800, refresh: 300, max: 43_200 };
 
 /// A state with at most one revoked session.
-struct Revoked(Option<String>);
+struct RevocationState(Option<String>);
 
-impl StateRead for Revoked {
+impl StateRead for RevocationState {
     fn record(&self, key: &Key) -> Option<Slot> {
         let revoked = matches!(key, Key::Revocation(jti) if self.0.as_deref() == Some(jti));
         let record = Record::Revocation(RevocationV1 { expires_at: NOW });
@@ -68,7 +68,12 @@ fn headers(issued: &IssuedSession, csrf: Option<&str>) -> HeaderMap {
 }
 
 #[track_caller]
-fn is_accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &Revoked) -> bool {
+fn is_accepted(
+    method: &Method,
+    headers: &HeaderMap,
+    form_csrf: Option<&str>,
+    state: &RevocationState,
+) -> bool {
     match (RequestCredentials { method, headers, form_csrf, legacy_id: None }).check(state, KEY, NOW) {
         Ok(session) => session.claims.administrator() == admin(),
         Err(InvalidToken) => false,
@@ -78,7 +83,7 @@ fn is_accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, st
 #[test]
 fn unsafe_methods_require_the_csrf_token() {
     let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
-    let no_revocations = Revoked(None);
+    let no_revocations = RevocationState(None);
     let bare = headers(&issued, None);
     assert!(is_accepted(&Method::GET, &bare, None, &no_revocations));
     assert!(!is_accepted(&Method::POST, &bare, None, &no_revocations));
@@ -106,7 +111,7 @@ fn newest_session_wins_for_all_methods() {
         let mut headers = headers(second, Some(&newer.csrf));
         headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={}", first.token)).unwrap());
         for method in [Method::GET, Method::POST] {
-            assert!(is_accepted(&method, &headers, None, &Revoked(None)), "{method}");
+            assert!(is_accepted(&method, &headers, None, &RevocationState(None)), "{method}");
         }
     }
 }
@@ -137,8 +142,13 @@ fn revalidation_fills_in_missing_claims() {
 fn a_revoked_session_is_refused() {
     let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
     let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-    assert!(!is_accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some(claims.jti))));
-    assert!(is_accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some("other".to_owned()))));
+    assert!(!is_accepted(&Method::GET, &headers(&issued, None), None, &RevocationState(Some(claims.jti))));
+    assert!(is_accepted(
+        &Method::GET,
+        &headers(&issued, None),
+        None,
+        &RevocationState(Some("other".to_owned()))
+    ));
 }
 
 #[test]

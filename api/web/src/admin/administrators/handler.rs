@@ -53,7 +53,7 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
 }
 
 /// Returns the caller's username if the caller is a local administrator.
-fn own_login(call: &Call) -> Option<&str> {
+fn local_admin_username(call: &Call) -> Option<&str> {
     let own = call.caller.administrator.as_ref().filter(|own| is_local_admins(&own.resolver));
     own.map(|own| own.login.as_str())
 }
@@ -66,7 +66,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             call.run_as("admins/add", AddAdmin { login, password }).await?;
             "create"
         }
-        "password" if own_login(call) == Some(username) => {
+        "password" if local_admin_username(call) == Some(username) => {
             return Err(Refusal::Other(
                 "changing your own password requires the current password".to_owned(),
             )
@@ -79,7 +79,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
         "own" => {
             let old = call.params.take_secret("old_password");
             call.run_as("tools/setPassword", ChangeOwnPassword { old, new: password.clone() }).await?;
-            let login = own_login(call).unwrap_or_default().to_owned();
+            let login = local_admin_username(call).unwrap_or_default().to_owned();
             let next = Flash { action: "password", subject: &login, count: 1 }.redirect_to(PAGE);
             let request = AdminLogin { login, password: password.unwrap_or_default() };
             return sign_in_again(call, request, next).await;
@@ -152,7 +152,7 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
         // Evaluating another administrator's permissions writes no audit entry in their name.
         let caller = Caller { administrator, ..call.caller.clone() };
         let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
-        let is_own = own_login(call) == Some(&login);
+        let is_own = local_admin_username(call) == Some(&login);
         locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_caller: is_own });
     }
     Ok(locals)

@@ -231,7 +231,7 @@ impl AdministratorsPage<'_> {
                     "Without policies, every administrator has full access.",
                     "Ohne Richtlinien hat jeder Administrator Vollzugriff.",
                 ),
-                html! { (username_field(language, username)) (new_password(language, false)) },
+                html! { (username_field(language, username)) (new_password_field(language, false)) },
                 "main",
                 "add",
                 language.say("Add", "Hinzufügen"),
@@ -239,7 +239,7 @@ impl AdministratorsPage<'_> {
             Dialog::Password => (
                 say!(language, "New password for {username}", "Neues Passwort für {username}"),
                 language.say("Existing sessions end immediately.", "Bestehende Sitzungen enden sofort."),
-                html! { (hidden("username", username)) (new_password(language, true)) },
+                html! { (hidden("username", username)) (new_password_field(language, true)) },
                 "main",
                 "password",
                 language.say("Save", "Speichern"),
@@ -250,7 +250,7 @@ impl AdministratorsPage<'_> {
                     "You stay signed in here. Your other sessions end.",
                     "Hier bleiben Sie angemeldet. Ihre anderen Sitzungen enden.",
                 ),
-                html! { (old_password(language)) (new_password(language, false)) },
+                html! { (old_password_field(language)) (new_password_field(language, false)) },
                 "main",
                 "own",
                 language.say("Save", "Speichern"),
@@ -336,14 +336,14 @@ fn username_field(language: Language, value: &str) -> Markup {
     field("username", language.say("Username", "Benutzername"), "", None, &input)
 }
 
-fn old_password(language: Language) -> Markup {
+fn old_password_field(language: Language) -> Markup {
     let input = html! {
         input.input type="password" name="old_password" id="old_password" autocomplete="current-password" autofocus;
     };
     field("old_password", language.say("Current password", "Aktuelles Passwort"), "", None, &input)
 }
 
-fn new_password(language: Language, has_focus: bool) -> Markup {
+fn new_password_field(language: Language, has_focus: bool) -> Markup {
     let input = html! {
         input.input type="password" name="password" id="password" minlength="8" autocomplete="new-password" autofocus[has_focus];
     };

@@ -2,7 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_ops::audit::last_login::LOGINS;
+use tessera_api_ops::audit::last_login::LOGIN_ACTIONS;
 use tessera_api_ops::audit::{patterns, search_failure};
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::audit::{CHALLENGE_CREATED, HistoryRow, LoginLabels};
@@ -31,7 +31,7 @@ pub(crate) async fn newest(
     };
     let logins = Condition {
         column: Column::Action,
-        any_of: LOGINS.iter().map(|action| Pattern::exactly(action)).collect(),
+        any_of: LOGIN_ACTIONS.iter().map(|action| Pattern::exactly(action)).collect(),
     };
     let query = Query {
         conditions: columns.iter().map(exactly).chain(only_logins.then_some(logins)).collect(),

@@ -48,7 +48,7 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     };
     let secret = BackupSecret::Passphrase(passphrase);
     let reply = Reply::from_writer(OCTET_STREAM, true, move |out| backup::seal(stream, &secret, out));
-    let name = HeaderValue::from_str(&disposition(call.shared.node.store().now()));
+    let name = HeaderValue::from_str(&content_disposition(call.shared.node.store().now()));
     Ok(match name {
         Ok(name) => reply.header(CONTENT_DISPOSITION, name),
         Err(_) => reply,
@@ -56,7 +56,7 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
 }
 
 /// Returns a `Content-Disposition` value with the same file name as the CLI uses.
-fn disposition(at: UnixMillis) -> String {
+fn content_disposition(at: UnixMillis) -> String {
     at.format("attachment; filename=\"tessera-%Y%m%dT%H%M%SZ.backup\"")
 }
 
@@ -66,7 +66,7 @@ mod tests {
 
     #[test]
     fn file_name_matches_cli() {
-        let name = disposition(UnixMillis::from_seconds(1_795_316_394));
+        let name = content_disposition(UnixMillis::from_seconds(1_795_316_394));
         assert_eq!(name, "attachment; filename=\"tessera-20261122T025954Z.backup\"");
     }
 }

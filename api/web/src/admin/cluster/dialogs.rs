@@ -15,7 +15,7 @@ pub(crate) struct RemoveNodeForm<'a> {
     pub(crate) csrf: &'a str,
 }
 
-fn cancel(language: Language) -> Markup {
+fn cancel_link(language: Language) -> Markup {
     html! { a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) } }
 }
 
@@ -26,7 +26,7 @@ impl RemoveNodeForm<'_> {
             (hidden("node", &node.to_string()))
             div.buttons {
                 button.button.stop { (language.say("Remove permanently", "Endgültig entfernen")) }
-                (cancel(language))
+                (cancel_link(language))
             }
         };
         html! {
@@ -68,7 +68,7 @@ pub(crate) enum BackupProblem {
 }
 
 impl BackupForm<'_> {
-    fn problem(&self, language: Language) -> Option<String> {
+    fn error_message(&self, language: Language) -> Option<String> {
         let min = self.min_length;
         Some(match self.problem? {
             BackupProblem::TooShort => {
@@ -97,7 +97,7 @@ impl BackupForm<'_> {
             "Mindestens {min} Zeichen. Ohne sie lässt sich die Sicherung nicht wiederherstellen."
         );
         let form = html! {
-            (field("passphrase", language.say("Passphrase", "Passphrase"), &help, self.problem(language).as_deref(), &secret("passphrase", true)))
+            (field("passphrase", language.say("Passphrase", "Passphrase"), &help, self.error_message(language).as_deref(), &secret("passphrase", true)))
             (field("again", language.say("Confirm passphrase", "Passphrase wiederholen"), "", None, &secret("again", false)))
             div.buttons {
                 button.button.main { (language.say("Download backup", "Sicherung herunterladen")) }

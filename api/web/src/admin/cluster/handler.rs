@@ -48,9 +48,9 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
         quorum: &cluster_view.quorum_status(),
         warnings: &cluster_view.warnings(rights),
         nodes: &cluster_view.nodes(rights),
-        joining: &cluster_view.joining(call, &ctx, rights),
+        joining: &cluster_view.joining_nodes(call, &ctx, rights),
         safety: safety.as_ref(),
-        load: &load(call),
+        load: &local_node_load(call),
         permissions: ClusterPermissions {
             add: rights.members,
             backup: is_allowed("cluster/backup"),
@@ -80,7 +80,7 @@ async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
     Ok(ctx.page(title, &form.render(ctx.language), None))
 }
 
-fn load(call: &Call) -> Load {
+fn local_node_load(call: &Call) -> Load {
     let (shared, load) = (&call.shared, call.shared.metrics.load());
     let timeout = shared.settings.request_timeout;
     let waiting = shared.node.store().view().index_len(&IndexKey::Outbox);

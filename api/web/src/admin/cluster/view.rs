@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn summary_states_fault_tolerance() {
+    fn summary_reports_fault_tolerance() {
         for (all, unreachable, tolerates, expected) in [
             (1, vec![], Some(0), (Tone::Info, "a single node")),
             (2, vec![], Some(0), (Tone::Warn, "Two nodes are no safer than one")),

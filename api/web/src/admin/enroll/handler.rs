@@ -228,7 +228,7 @@ fn device_page(
             Some(Pairing { serial, image: &svg_uri(url), url, return_url: back }.render(language))
         }
         ("registerrequest", EnrollmentDetail::Json(options)) => {
-            Some(passkey(serial, options, owner, None, ctx))
+            Some(passkey_registration_page(serial, options, owner, None, ctx))
         }
         ("codes", EnrollmentDetail::Json(list)) => {
             let list: Vec<String> = serde_json::from_str(list).ok()?;
@@ -238,7 +238,7 @@ fn device_page(
     })
 }
 
-fn passkey(
+fn passkey_registration_page(
     serial: &str,
     creation_options: &str,
     owner: (&str, &str),
@@ -271,7 +271,13 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
         EnrollmentDetail::Text(_) | EnrollmentDetail::Code(_) | EnrollmentDetail::Pairing(..) => None,
     });
     let serial = enrolled.serial.as_str();
-    let page = passkey(serial, creation_options.unwrap_or_default(), (&login, &realm), Some(&problem), &ctx);
+    let page = passkey_registration_page(
+        serial,
+        creation_options.unwrap_or_default(),
+        (&login, &realm),
+        Some(&problem),
+        &ctx,
+    );
     Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
 }
 

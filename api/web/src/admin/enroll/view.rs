@@ -248,7 +248,7 @@ impl EnrollForm<'_> {
                 (hidden("genkey", "1"))
             },
             EnrollMethod::Yubikey => html! {
-                (secret("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. For many keys, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
+                (secret_field("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. For many keys, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
                 (text_field("public_uid", language.say("Public ID", "Öffentliche Kennung"), language.say("The fixed prefix of every code, if any", "Das feste Präfix jedes Codes, falls vorhanden"), ""))
             },
             EnrollMethod::Yubico => text_field(
@@ -261,14 +261,14 @@ impl EnrollForm<'_> {
                 "",
             ),
             EnrollMethod::Motp => html! {
-                (secret("otpkey", language.say("App secret", "Secret der App"), language.say("16 or 32 hexadecimal digits", "16 oder 32 hexadezimale Ziffern")))
-                (secret("otppin", language.say("App PIN", "PIN der App"), ""))
+                (secret_field("otpkey", language.say("App secret", "Secret der App"), language.say("16 or 32 hexadecimal digits", "16 oder 32 hexadezimale Ziffern")))
+                (secret_field("otppin", language.say("App PIN", "PIN der App"), ""))
             },
-            EnrollMethod::Password => secret("otpkey", language.say("Password", "Passwort"), ""),
+            EnrollMethod::Password => secret_field("otpkey", language.say("Password", "Passwort"), ""),
             EnrollMethod::PinOnly => {
                 html! { p.soft { (language.say("Anyone who knows the PIN can log in. Use only for tests and emergencies.", "Zur Anmeldung genügt die PIN. Nur für Tests und Notfälle geeignet.")) } }
             }
-            EnrollMethod::DayPassword => secret("otpkey", language.say("Secret", "Secret"), ""),
+            EnrollMethod::DayPassword => secret_field("otpkey", language.say("Secret", "Secret"), ""),
             EnrollMethod::Ocra => html! {
                 (text_field("ocrasuite", language.say("Suite", "Suite"), "OCRA-1:HOTP-SHA256-8:QN08", ""))
                 (hidden("genkey", "1"))
@@ -315,7 +315,7 @@ fn text_field(name: &str, label: &str, help: &str, value: &str) -> Markup {
     field(name, label, help, None, &text(name, "text", value))
 }
 
-fn secret(name: &str, label: &str, help: &str) -> Markup {
+fn secret_field(name: &str, label: &str, help: &str) -> Markup {
     let input = html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
     field(name, label, help, None, &input)
 }
@@ -326,7 +326,7 @@ fn advanced_options(language: Language, is_time_based: bool) -> Markup {
     html! {
         details {
             summary { (language.say("Advanced options", "Erweiterte Optionen")) }
-            (secret("otpkey", language.say("Seed", "Seed"),
+            (secret_field("otpkey", language.say("Seed", "Seed"),
                 language.say("Hexadecimal. Leave empty to generate one.", "Hexadezimal. Leer lassen, um einen zu erzeugen.")))
             div.pair {
                 (field("otplen", language.say("Code length", "Code-Länge"), "", None,
@@ -355,7 +355,7 @@ fn radius_fields(language: Language) -> Markup {
     html! {
         (text_field("radius.server", "Server", "radius.example.com:1812", ""))
         (text_field("radius.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
-        (secret("radius.secret", language.say("Shared secret", "Shared Secret"), ""))
+        (secret_field("radius.secret", language.say("Shared secret", "Shared Secret"), ""))
     }
 }
 
@@ -377,7 +377,7 @@ pub(crate) struct ScanPage<'a> {
 }
 
 impl ScanPage<'_> {
-    const fn confirm(&self) -> FirstCodeForm<'_> {
+    const fn first_code_form(&self) -> FirstCodeForm<'_> {
         let Self { serial, digits, return_url: back, csrf, .. } = *self;
         FirstCodeForm { serial, digits, return_url: back, problem: None, csrf }
     }
@@ -404,7 +404,7 @@ impl ScanPage<'_> {
                         }
                         img.qr data-secret src=(self.image) alt=(language.say("QR code", "QR-Code"));
                     }
-                    li.card.step { (self.confirm().render(language)) }
+                    li.card.step { (self.first_code_form().render(language)) }
                 }
                 p.soft.small { (language.say("The token is activated once you enter a valid code.", "Das Token wird aktiviert, sobald Sie einen gültigen Code eingeben.")) }
             }

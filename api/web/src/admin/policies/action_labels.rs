@@ -34,25 +34,25 @@ const SELF: &str = "selfservice";
 const ON: &[&str] = &["true"];
 const OFF: &[&str] = &["false"];
 
-const PIN: &[Value] = &[
+const PIN_MODE_LABELS: &[Value] = &[
     (&["0", "token_pin"], ["the token PIN, then the code", "die Token-PIN und dann den Code"]),
     (&["1", "password"], ["their password, then the code", "ihr Passwort und dann den Code"]),
     (&["2", "only_otp"], ["only the code", "nur den Code"]),
     (&["3", "ignore_pin"], ["any PIN, then the code", "eine beliebige PIN und dann den Code"]),
 ];
-const CAN_LOG_IN: &[Value] =
+const CAN_LOG_IN_LABELS: &[Value] =
     &[(ON, ["can log in", "können sich"]), (OFF, ["cannot log in", "können sich nicht"])];
-const IS_SENT: &[Value] = &[(ON, ["is sent", "wird"]), (OFF, ["is not sent", "wird nicht"])];
-const IS_TOLD: &[Value] = &[(ON, ["is told", "wird"]), (OFF, ["is not told", "wird nicht"])];
-const IS_ASSIGNED: &[Value] = &[
+const SENT_LABELS: &[Value] = &[(ON, ["is sent", "wird"]), (OFF, ["is not sent", "wird nicht"])];
+const DISCLOSURE_LABELS: &[Value] = &[(ON, ["is told", "wird"]), (OFF, ["is not told", "wird nicht"])];
+const ASSIGNMENT_LABELS: &[Value] = &[
     (ON, ["is assigned that token", "bekommt es"]),
     (OFF, ["is not assigned that token", "bekommt es nicht"]),
 ];
-const MAY: &[Value] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
-const RIGHT: &[Value] = &[(ON, ["may", "dürfen sie"]), (OFF, ["may not", "dürfen sie nicht"])];
+const MAY_OR_MAY_NOT_LABELS: &[Value] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
+const PERMISSION_LABELS: &[Value] = &[(ON, ["may", "dürfen sie"]), (OFF, ["may not", "dürfen sie nicht"])];
 
 const PHRASES: &[Phrase] = &[
-    phrase(AUTHENTICATION, "otppin", ["Users enter {}", "Benutzer geben {} ein"], PIN),
+    phrase(AUTHENTICATION, "otppin", ["Users enter {}", "Benutzer geben {} ein"], PIN_MODE_LABELS),
     phrase(
         AUTHENTICATION,
         "passthru",
@@ -60,13 +60,13 @@ const PHRASES: &[Phrase] = &[
             "Users without a token {} with their password",
             "Benutzer ohne Token {} mit ihrem Passwort anmelden",
         ],
-        CAN_LOG_IN,
+        CAN_LOG_IN_LABELS,
     ),
     phrase(
         AUTHENTICATION,
         "passOnNoToken",
         ["Users without a token {} with any input", "Benutzer ohne Token {} mit beliebiger Eingabe anmelden"],
-        CAN_LOG_IN,
+        CAN_LOG_IN_LABELS,
     ),
     phrase(
         AUTHENTICATION,
@@ -91,7 +91,7 @@ const PHRASES: &[Phrase] = &[
             "Right after a login, the next code {} by SMS",
             "Gleich nach einer Anmeldung {} der nächste Code per SMS gesendet",
         ],
-        IS_SENT,
+        SENT_LABELS,
     ),
     phrase(
         AUTHENTICATION,
@@ -120,7 +120,7 @@ const PHRASES: &[Phrase] = &[
             "They {} log in; others need a policy like this one",
             "Sie {} sich anmelden; andere brauchen eine Richtlinie wie diese",
         ],
-        MAY,
+        MAY_OR_MAY_NOT_LABELS,
     ),
     phrase(
         AUTHORIZATION,
@@ -141,13 +141,13 @@ const PHRASES: &[Phrase] = &[
             "The client {} who logged in, and with which token",
             "Dem Client {} mitgeteilt, wer sich womit angemeldet hat",
         ],
-        IS_TOLD,
+        DISCLOSURE_LABELS,
     ),
     phrase(
         AUTHORIZATION,
         "detail_on_fail",
         ["The client {} why a login failed", "Dem Client {} mitgeteilt, warum eine Anmeldung scheiterte"],
-        IS_TOLD,
+        DISCLOSURE_LABELS,
     ),
     phrase(
         ENROLLMENT,
@@ -189,7 +189,7 @@ const PHRASES: &[Phrase] = &[
             "A user without a token who enters their password and the code of an unassigned token {}",
             "Wer kein Token hat und sein Passwort mit dem Code eines freien Tokens eingibt, {}",
         ],
-        IS_ASSIGNED,
+        ASSIGNMENT_LABELS,
     ),
     phrase(
         SELF,
@@ -359,7 +359,7 @@ impl Sentence {
     /// Returns the sentence for an action and its current value, or `None` if there is no template.
     pub(crate) fn of(language: Language, scope: &str, action: &str, current: &str) -> Option<Self> {
         let (text, values) = match permission_label(language, scope, action) {
-            Some(right) => (say!(language, "They {{}} {right}", "{right} {{}}"), RIGHT),
+            Some(right) => (say!(language, "They {{}} {right}", "{right} {{}}"), PERMISSION_LABELS),
             None => {
                 let phrase =
                     PHRASES.iter().find(|phrase| (phrase.scope, phrase.action) == (scope, action))?;

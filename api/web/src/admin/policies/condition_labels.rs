@@ -67,7 +67,7 @@ pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabe
 }
 
 /// Returns preset time windows, each as a policy `time` value and a label.
-pub(crate) fn times(language: Language) -> [(&'static str, &'static str); 4] {
+pub(crate) fn time_window_presets(language: Language) -> [(&'static str, &'static str); 4] {
     [
         ("* * * * * *;", language.say("at any time", "zu jeder Zeit")),
         ("* 8-17 * * 1-5 *", language.say("on weekdays from 08:00 to 18:00", "werktags von 8 bis 18 Uhr")),
@@ -101,7 +101,7 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
         text.push_str(&say!(language, ", from {client}", ", von {client}"));
     }
     if !is_wildcard(time) {
-        let known = times(language).into_iter().find(|(stored, _)| stored == time);
+        let known = time_window_presets(language).into_iter().find(|(stored, _)| stored == time);
         text.push_str(", ");
         text.push_str(
             known.map_or(language.say("at certain times", "zu bestimmten Zeiten"), |(_, name)| name),

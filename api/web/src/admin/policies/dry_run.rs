@@ -39,7 +39,7 @@ impl DryRun<'_> {
                 (self.user_note(language))
                 @for (index, effect) in self.result.effects.iter().enumerate() { (self.effect(language, policy, index, effect)) }
             }
-            @if let Some(writers) = &self.result.writers { (writers_note(language, writers)) }
+            @if let Some(writers) = &self.result.writers { (policy_editors_note(language, writers)) }
             @if let Some(impact) = self.result.impact { (impact_note(language, impact, policy)) }
         }
     }
@@ -232,7 +232,7 @@ fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Mar
 }
 
 /// Lists the administrators who could still edit policies, and warns about a lockout.
-pub(crate) fn writers_note(language: Language, writers: &PolicyWriters) -> Markup {
+pub(crate) fn policy_editors_note(language: Language, writers: &PolicyWriters) -> Markup {
     let names = writers.names().join(", ");
     let (tone, title) = if writers.is_empty() {
         (

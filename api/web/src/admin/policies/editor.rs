@@ -6,7 +6,7 @@ use tessera_api_http::say;
 use tessera_core::decide::system::policy::PolicyField;
 
 use super::action_labels::{Sentence, action_sentence};
-use super::condition_labels::{self, condition_labels, is_wildcard, times};
+use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};
 use super::dry_run::DryRun;
 use super::model::{FieldError, Policy};
 use super::view::{self, status_badge, url};
@@ -166,8 +166,10 @@ impl Editor<'_> {
     fn time(&self, language: Language) -> Markup {
         let time = self.policy.time.as_str();
         let time = if is_wildcard(time) { "* * * * * *;" } else { time };
-        let options: Vec<(String, String)> =
-            times(language).into_iter().map(|(stored, name)| (stored.to_owned(), name.to_owned())).collect();
+        let options: Vec<(String, String)> = time_window_presets(language)
+            .into_iter()
+            .map(|(stored, name)| (stored.to_owned(), name.to_owned()))
+            .collect();
         let other = language.say("at these times:", "zu diesen Zeiten:");
         let hint =
             language.say("minute hour day month weekday year", "Minute Stunde Tag Monat Wochentag Jahr");

@@ -364,7 +364,7 @@ fn setting_field(language: Language, kind: ProviderClass, setting: &Field, value
         FieldType::Number => {
             html! { input.input name=(name) id=(name) value=(displayed) placeholder=[default] inputmode="numeric" autocomplete="off"; }
         }
-        FieldType::Secret => secret(language, name, value),
+        FieldType::Secret => secret_input(language, name, value),
         FieldType::Mapping | FieldType::Json => text_area(name, displayed, true),
         FieldType::Multiline => text_area(name, displayed, false),
         FieldType::Choice(all) => {
@@ -396,7 +396,7 @@ fn option_label(language: Language, value: &str) -> &str {
     }
 }
 
-fn secret(language: Language, name: &str, value: Option<&Value>) -> Markup {
+fn secret_input(language: Language, name: &str, value: Option<&Value>) -> Markup {
     let stored = value == Some(&Value::Stored);
     html! {
         input.input type="password" name=(name) id=(name) autocomplete="new-password" required[value == Some(&Value::MustReenter)]

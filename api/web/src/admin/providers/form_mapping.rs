@@ -147,8 +147,8 @@ fn apply_fields(kind: ProviderClass, mut config: Value, params: &Params) -> (Val
                 params.text(key_of(kind, Role::Account)).is_none_or(|account| !account.trim().is_empty());
             match (input, has_account) {
                 ("", true) => {}
-                ("", false) => put(&mut config, field.key, None),
-                _ => put(&mut config, field.key, Some(Value::from(input))),
+                ("", false) => set_at_path(&mut config, field.key, None),
+                _ => set_at_path(&mut config, field.key, Some(Value::from(input))),
             }
             continue;
         }
@@ -156,19 +156,23 @@ fn apply_fields(kind: ProviderClass, mut config: Value, params: &Params) -> (Val
             continue;
         }
         if field.key == ENCRYPTION {
-            put(
+            set_at_path(
                 &mut config,
                 key_of(kind, Role::StartTls),
                 (input == "starttls").then_some(Value::Bool(true)),
             );
-            put(&mut config, key_of(kind, Role::ImplicitTls), (input == "tls").then_some(Value::Bool(true)));
+            set_at_path(
+                &mut config,
+                key_of(kind, Role::ImplicitTls),
+                (input == "tls").then_some(Value::Bool(true)),
+            );
             continue;
         }
         let value = read(&field, input, find(&config, field.key)).unwrap_or_else(|refusal| {
             problem.get_or_insert(refusal);
             Some(Value::String(redact_secret_lines(input)))
         });
-        put(&mut config, field.key, value);
+        set_at_path(&mut config, field.key, value);
     }
     (config, problem)
 }
@@ -208,7 +212,7 @@ fn read(field: &Field, input: &str, before: Option<&Value>) -> Result<Option<Val
 }
 
 /// Sets or removes the value at a dot-separated path.
-fn put(config: &mut Value, name: &str, value: Option<Value>) {
+fn set_at_path(config: &mut Value, name: &str, value: Option<Value>) {
     let (parent, name) = match name.split_once('.') {
         Some((object, member)) => {
             let Some(config) = config.as_object_mut() else { return };

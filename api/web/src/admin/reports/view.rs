@@ -91,13 +91,13 @@ impl Reports<'_> {
                 }
                 (Tab::Reports.links(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-                @if let Some(rows) = self.today { (self.today(language, rows)) }
+                @if let Some(rows) = self.today { (self.current_counts_section(language, rows)) }
                 @if let Some(past) = self.history { (past.render(language, self.csrf)) }
             }
         }
     }
 
-    fn today(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
+    fn current_counts_section(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
         let has_user_counts = self.totals.users.is_some();
         let line = |name: &str, numbers: &RealmCounts| {
             let RealmCounts { tokens, enabled, assigned, owners, users } = *numbers;

@@ -84,7 +84,7 @@ pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, resolver: &str)
 }
 
 /// Returns true if the error concerns the name or realm rather than the connection settings.
-pub(crate) fn is_placement_error(refusal: &Refusal) -> bool {
+pub(crate) fn is_name_or_realm_error(refusal: &Refusal) -> bool {
     if let Refusal::InvalidParameter { name, .. } = refusal {
         return matches!(name.as_str(), "name" | "new_realm" | "resolver");
     }

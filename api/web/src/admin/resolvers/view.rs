@@ -171,7 +171,7 @@ impl ResolversPage<'_> {
                         (button("main", "/manage/stores/new", Some(Icon::Plus), language.say("New resolver", "Neuer Resolver")))
                     }
                 }
-                @if !has_user_realm { (self.first_steps(language, has_resolvers)) }
+                @if !has_user_realm { (self.setup_guide(language, has_resolvers)) }
                 @if show_realm_form { (self.realm_form(language)) }
                 @if !self.resolvers.is_empty() { (self.list(language)) }
                 @if !self.realms.is_empty() { (self.realms(language, show_realm_form)) }
@@ -179,7 +179,7 @@ impl ResolversPage<'_> {
         }
     }
 
-    fn first_steps(&self, language: Language, has_resolvers: bool) -> Markup {
+    fn setup_guide(&self, language: Language, has_resolvers: bool) -> Markup {
         let (title, text) = if has_resolvers {
             (
                 language.say("One more step: create a realm", "Ein Schritt fehlt noch: ein Realm"),

@@ -86,7 +86,7 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
         }
         changes.extend(value.map(|value| SettingChange { key, expected: original, value }));
     }
-    add_new(call, &mut submission, &mut changes);
+    add_custom_setting(call, &mut submission, &mut changes);
     if !submission.problems.is_empty() || submission.new_problem.is_some() {
         return Ok(Err(submission));
     }
@@ -103,7 +103,7 @@ fn new_value(spec: &SettingSpec, original: &str, input: &str) -> Option<Option<S
     Some(if input.is_empty() { initial_setting(spec.key).map(str::to_owned) } else { Some(input.to_owned()) })
 }
 
-fn add_new(call: &Call, submission: &mut Submission, changes: &mut Vec<SettingChange>) {
+fn add_custom_setting(call: &Call, submission: &mut Submission, changes: &mut Vec<SettingChange>) {
     let text = |name: &str| call.params.text(name).unwrap_or_default().trim().to_owned();
     submission.new = (text("new-key"), text("new-value"));
     let (key, value) = submission.new.clone();
@@ -265,7 +265,7 @@ fn custom_setting(entry: &StoredSetting, submission: &Submission) -> CustomSetti
 mod tests {
     use super::*;
 
-    fn listed(entries: &[(&str, &str)]) -> Vec<StoredSetting> {
+    fn stored_settings(entries: &[(&str, &str)]) -> Vec<StoredSetting> {
         let entry = |(key, value): &(&str, &str)| StoredSetting {
             key: (*key).to_owned(),
             value: Some((*value).to_owned()),
@@ -274,7 +274,7 @@ mod tests {
     }
 
     fn row_for(key: &str, entries: &[(&str, &str)]) -> Row {
-        row(catalogue::find(key).unwrap(), &listed(entries), &Submission::default())
+        row(catalogue::find(key).unwrap(), &stored_settings(entries), &Submission::default())
     }
 
     #[test]

@@ -16,7 +16,7 @@ use super::{catalogue, value};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
 
-const UNDO_SECONDS: u64 = 60;
+const UNDO_WINDOW_SECONDS: u64 = 60;
 /// If the encoded changes are longer than this, the URL carries only their keys.
 const MAX_ENCODED_LEN: usize = 1500;
 
@@ -91,7 +91,7 @@ impl UndoRecord {
     /// Renders the undo button while the change can still be undone.
     pub(crate) fn undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
         let has_all_values = self.changes.iter().all(|step| step.values.is_some());
-        if !has_all_values || ctx.now.seconds().saturating_sub(self.at) > UNDO_SECONDS {
+        if !has_all_values || ctx.now.seconds().saturating_sub(self.at) > UNDO_WINDOW_SECONDS {
             return None;
         }
         Some(undo(ctx.language, &ctx.csrf, call.params.text("saved").unwrap_or_default()))
@@ -102,14 +102,14 @@ impl UndoRecord {
 mod tests {
     use super::*;
 
-    fn step(key: &str, values: Option<(&str, &str)>) -> SavedChange {
+    fn saved_change(key: &str, values: Option<(&str, &str)>) -> SavedChange {
         let values = values.map(|(before, after)| (before.to_owned(), after.to_owned()));
         SavedChange { key: key.to_owned(), values }
     }
 
     #[test]
     fn rejects_other_sessions_and_tampering() {
-        let steps = vec![step("a:b,c!", Some(("", "x,y:ü%"))), step("yubico.secret", None)];
+        let steps = vec![saved_change("a:b,c!", Some(("", "x,y:ü%"))), saved_change("yubico.secret", None)];
         let saved = UndoRecord { at: 7, changes: steps };
         let signed = saved.signed("secret");
         assert_eq!(UndoRecord::read("secret", &signed), Some(saved));
@@ -120,10 +120,12 @@ mod tests {
 
     #[test]
     fn omits_long_values_from_url() {
-        let saved =
-            UndoRecord { at: 7, changes: vec![step("license.public_key", Some(("", &"k".repeat(2000))))] };
+        let saved = UndoRecord {
+            at: 7,
+            changes: vec![saved_change("license.public_key", Some(("", &"k".repeat(2000))))],
+        };
         let read = UndoRecord::read("s", &saved.signed("s")).unwrap();
-        assert_eq!(read.changes, [step("license.public_key", None)]);
+        assert_eq!(read.changes, [saved_change("license.public_key", None)]);
     }
 
     #[test]
@@ -131,11 +133,11 @@ mod tests {
         let description =
             |steps: &[SavedChange]| UndoRecord { at: 0, changes: steps.to_vec() }.sentence(Language::English);
         assert_eq!(
-            description(&[step("PrependPin", Some(("True", "False")))]),
+            description(&[saved_change("PrependPin", Some(("True", "False")))]),
             "PIN before code: changed from on to off"
         );
-        assert_eq!(description(&[step("my.own", None)]), "my.own: saved");
-        let two = [step("my.own", None), step("DefaultOtpLen", Some(("6", "8")))];
+        assert_eq!(description(&[saved_change("my.own", None)]), "my.own: saved");
+        let two = [saved_change("my.own", None), saved_change("DefaultOtpLen", Some(("6", "8")))];
         assert_eq!(description(&two), "Saved: my.own · Code length");
     }
 }

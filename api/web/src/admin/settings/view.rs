@@ -123,7 +123,7 @@ impl SettingsPage<'_> {
                 (self.error_summary(language))
                 div.with-contents {
                     (Form { action: Tab::Settings.url(), csrf: self.csrf }.wrap("", &self.fields(language)))
-                    (self.contents(language))
+                    (self.table_of_contents(language))
                 }
             }
         }
@@ -201,7 +201,7 @@ impl SettingsPage<'_> {
         }
     }
 
-    fn contents(&self, language: Language) -> Markup {
+    fn table_of_contents(&self, language: Language) -> Markup {
         html! {
             nav.contents aria-label=(language.say("On this page", "Auf dieser Seite")) {
                 @for (group, _) in self.groups { a href={ "#" (group.id) } { (group.name(language)) } }

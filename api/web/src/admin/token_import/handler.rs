@@ -94,7 +94,7 @@ impl Upload {
         let text = |name| params.text(name).unwrap_or_default().to_owned();
         let realm = match params.text("realm") {
             Some(chosen) => chosen.to_owned(),
-            None => first_realm(call, ctx),
+            None => preselected_realm(call, ctx),
         };
         let choices = UploadOptions {
             format: text("type"),
@@ -180,7 +180,7 @@ fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
 }
 
 /// Returns the default realm if it is allowed, and otherwise the first option.
-fn first_realm(call: &Call, ctx: &AdminContext) -> String {
+fn preselected_realm(call: &Call, ctx: &AdminContext) -> String {
     let realms = realms(ctx);
     let default = call.shared.node.configuration().settings.default_realm();
     let is_default = |code: &str| default.as_ref().is_some_and(|default| default.as_str() == code);

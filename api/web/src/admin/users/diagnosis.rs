@@ -184,7 +184,7 @@ impl UserPage<'_> {
                 DiagnosisReason::UsedUp | DiagnosisReason::Expired | DiagnosisReason::NotYetValid | DiagnosisReason::Corrupt => {
                     @if let (true, Some(item)) = (edit, first_token) { (self.dialog_link("main", item, "edit", language.say("Edit limits…", "Limits ändern…"))) }
                 }
-                DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if enroll { (self.new_token("main", language)) } }
+                DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if enroll { (self.new_token_button("main", language)) } }
                 DiagnosisReason::Ready => {
                     @if let Some(item) = first_token {
                         @if try_code && item.kind.shows_codes { (self.dialog_link("", item, "try", language.say("Test a code…", "Code testen…"))) }

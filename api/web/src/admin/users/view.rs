@@ -156,7 +156,7 @@ impl UserPage<'_> {
         button(class, &format!("{}?ask={ask}&back={}", item.address, url_encode(&self.url())), None, text)
     }
 
-    pub(super) fn new_token(&self, class: &str, language: Language) -> Markup {
+    pub(super) fn new_token_button(&self, class: &str, language: Language) -> Markup {
         let user = url_encode(&format!("{}@{}", self.login, self.realm));
         button(
             class,
@@ -208,7 +208,7 @@ impl UserPage<'_> {
                     (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
                     (self.action_button("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))
                 }
-                @if enroll && show_enroll { (self.new_token(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
+                @if enroll && show_enroll { (self.new_token_button(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
             }
         }
     }

@@ -25,7 +25,7 @@ impl PortalContext {
     pub(crate) fn enrollable_types(&self) -> Vec<&'static str> {
         let account = &self.account;
         let is_offered = |code: &&str| match TokenType::find(code) {
-            None => account.may(&ASSIGN),
+            None => account.is_permitted(&ASSIGN),
             // Recovery codes are only a fallback for another method.
             Some(TokenType::Tan) if !account.tokens.iter().any(OwnToken::is_finished) => false,
             Some(token_type) => {
@@ -64,7 +64,7 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
         // Ignore values from the URL, since a link could prefill an attacker's number.
         value: call.params.text("typed").filter(|_| call.page_request.is_post).unwrap_or(stored),
         is_read_only: !may_edit,
-        accepts_code: portal.account.may(&GET_SERIAL),
+        accepts_code: portal.account.is_permitted(&GET_SERIAL),
         pin: portal.account.pin_rule.clone(),
         error,
     };
@@ -102,7 +102,7 @@ pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure>
 async fn claim_token(mut call: Call) -> Result<Reply, Failure> {
     let (submitted, pin) = (call.params.owned("typed").unwrap_or_default(), call.params.take_secret("pin"));
     let mut serial = None;
-    if PortalContext::open(&call).await?.account.may(&GET_SERIAL) {
+    if PortalContext::open(&call).await?.account.is_permitted(&GET_SERIAL) {
         serial = call
             .run_in_session(
                 "getSerialByOtp",

@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::last_login::LOGINS;
+use tessera_api_ops::audit::last_login::LOGIN_ACTIONS;
 use tessera_api_ops::audit::user_history;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 
@@ -40,7 +40,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
     let filter = Filter::matching(
         Column::Action,
-        LOGINS.into_iter().chain(EXTRA_ACTIONS).map(Pattern::glob).collect(),
+        LOGIN_ACTIONS.into_iter().chain(EXTRA_ACTIONS).map(Pattern::glob).collect(),
     );
     let (rows, _) =
         user_history::own_rows(&call, Query { filter, descending: true, take: ROWS, ..Query::default() })

@@ -15,11 +15,11 @@ pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
         name: portal.name(),
         methods: &methods,
         enrollable_types: &portal.enrollable_types(),
-        may_block: account.may(&DISABLE) && account.tokens.iter().any(|token| token.row.active),
-        phones: &portal.phones(&call),
+        may_block: account.is_permitted(&DISABLE) && account.tokens.iter().any(|token| token.row.active),
+        phones: &portal.replaceable_app_tokens(&call),
         may_resync: portal.may_resync(),
         may_set_pin: account.pin_rule.is_some() && !methods.is_empty(),
-        has_history: account.may(&HISTORY),
+        has_history: account.is_permitted(&HISTORY),
     };
     Ok(portal.page(&call, &page.render(portal.viewer())))
 }

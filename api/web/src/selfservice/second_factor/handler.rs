@@ -121,7 +121,7 @@ impl OpenChallenge {
     }
 }
 
-pub(crate) const fn has_digits(token: &OwnToken) -> bool {
+pub(crate) const fn uses_numeric_codes(token: &OwnToken) -> bool {
     matches!(
         token.effective_type,
         TokenType::Hmac
@@ -166,7 +166,7 @@ impl PortalContext {
             {
                 FactorInput::Phone { prompt: String::new(), image: Some(svg_uri(message)), takes_code: true }
             }
-            _ if has_digits(token) => FactorInput::Code(token.row.digits),
+            _ if uses_numeric_codes(token) => FactorInput::Code(token.row.digits),
             _ => FactorInput::Text,
         };
         let awaits_challenge = matches!(input, FactorInput::Challenge)

@@ -30,7 +30,7 @@ pub(crate) const PATHS: [&str; 8] = [
 /// `ANY /auth/…`.
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let address = format!("/{}", call.caller.action);
-    let issued = own_challenge(&call).await?;
+    let issued = challenge_for_ticket(&call).await?;
     if !call.page_request.is_post && call.params.has("ticket") {
         let is_pending = issued.is_some_and(|issued| issued.open);
         return Ok(Reply::empty(
@@ -115,7 +115,9 @@ fn ticket(call: &Call, transaction: &str) -> Option<String> {
 }
 
 /// Returns the requested challenge if the request has a valid ticket for it.
-async fn own_challenge(call: &Call) -> Result<Option<Arc<tessera_core::record::ChallengeV1>>, Failure> {
+async fn challenge_for_ticket(
+    call: &Call,
+) -> Result<Option<Arc<tessera_core::record::ChallengeV1>>, Failure> {
     let (Some(id), Some(sent)) = (call.params.non_empty("transactionid"), call.params.non_empty("ticket"))
     else {
         return Ok(None);

@@ -36,7 +36,7 @@ impl PortalContext {
         let target =
             ["phone", "email_address"].into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
         // Trying a recovery code would use it up.
-        let can_test = token.is_usable() && token.codes_left.is_none() && self.account.may(&VERIFY);
+        let can_test = token.is_usable() && token.codes_left.is_none() && self.account.is_permitted(&VERIFY);
         let can_finish =
             token.is_unconfirmed || (!token.is_finished() && self.account.types.contains(&token.token_type));
         TokenCard {
@@ -106,13 +106,13 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     ];
     let permitted: Vec<&str> = candidates
         .into_iter()
-        .filter(|(_, right, applies)| *applies && account.may(right))
+        .filter(|(_, right, applies)| *applies && account.is_permitted(right))
         .map(|(action_name, ..)| action_name)
         .collect();
     let page = TokenPage {
         card: &portal.token_card(&call, token),
         allowed_actions: &permitted,
-        may_enable: account.may(&ENABLE),
+        may_enable: account.is_permitted(&ENABLE),
         is_last: token.is_usable() && account.tokens.iter().filter(|other| other.is_usable()).count() == 1,
         may_add: !portal.enrollable_types().is_empty(),
         error: problem.as_ref(),

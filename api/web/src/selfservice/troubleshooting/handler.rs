@@ -23,12 +23,12 @@ pub(crate) const fn can_drift(token: &OwnToken) -> bool {
 
 impl PortalContext {
     pub(crate) fn may_resync(&self) -> bool {
-        self.account.may(&RESYNC)
+        self.account.is_permitted(&RESYNC)
             && self.account.tokens.iter().any(|token| token.is_finished() && can_drift(token))
     }
 
     /// Returns the app tokens that can be replaced on a new phone.
-    pub(crate) fn phones(&self, call: &Call) -> Vec<TokenCard> {
+    pub(crate) fn replaceable_app_tokens(&self, call: &Call) -> Vec<TokenCard> {
         let mut methods = self.token_cards(call, &|token| {
             self.account.may_replace(token) && (can_drift(token) || responds_out_of_band(token.token_type))
         });
@@ -40,16 +40,16 @@ impl PortalContext {
 /// `GET /selfservice/lost`.
 pub(crate) async fn lost(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    require(portal.account.may(&DISABLE))?;
+    require(portal.account.is_permitted(&DISABLE))?;
     let mut methods = portal.token_cards(&call, &|token| token.row.active);
     methods.sort_by_key(|method| method.kind().icon != Icon::Phone);
-    Ok(portal.page(&call, &view::lost(portal.viewer(), &methods)))
+    Ok(portal.page(&call, &view::lost_phone_page(portal.viewer(), &methods)))
 }
 
 /// `GET /selfservice/moved`.
 pub(crate) async fn new_phone(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    let phones = portal.phones(&call);
+    let phones = portal.replaceable_app_tokens(&call);
     require(!phones.is_empty())?;
     Ok(portal.page(&call, &view::new_phone(portal.viewer(), &phones)))
 }

@@ -12,7 +12,7 @@ pub(crate) fn replacement_url(method: &TokenCard) -> String {
     format!("/selfservice/new/{}?replaces={}", method.token_type, url_encode(&method.serial))
 }
 
-pub(crate) fn lost(viewer: Viewer<'_>, methods: &[TokenCard]) -> PortalPage {
+pub(crate) fn lost_phone_page(viewer: Viewer<'_>, methods: &[TokenCard]) -> PortalPage {
     let (verb, is_single) = (viewer.say("Disable", "Deaktivieren"), methods.len() == 1);
     let block = |method: &TokenCard| {
         let button = html! { button.button.main[is_single] aria-label={ (verb) ": " (method.name(viewer.language)) } { (verb) } };

@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn prefixes_are_serial_numbers() {
+    fn the_prefix_encodes_the_serial_number() {
         assert_eq!(serial_to_prefix(1_382_015), "ebeeejedecebeg");
         assert!(is_prefix("ecebeeejedecebeg") && !is_prefix("ecebeeejedecebe") && !is_prefix("abcd"));
     }

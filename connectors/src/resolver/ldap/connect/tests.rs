@@ -53,7 +53,7 @@ async fn bind_tracking_address(
     let login = BindCredentials { dn: SERVICE.0, password: &password };
     let attempt = |stream: TcpStream| {
         current.set(stream.peer_addr().ok());
-        connector.bind_over(stream, &server, login).inspect(|_| current.set(None))
+        connector.bind_on_stream(stream, &server, login).inspect(|_| current.set(None))
     };
     let bound = connector.try_addresses(addresses.to_vec(), time, attempt).await;
     let ((_, result), endpoint) =

@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn tokens_go_back_to_the_realm_their_owner_was_found_in() {
+    fn migration_restricts_tokens_to_their_owners_realm() {
         let mut state = state();
         let all = ["corp", "second", "third"];
         let owner = Some(("staff", "u1"));

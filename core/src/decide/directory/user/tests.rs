@@ -236,7 +236,7 @@ fn user_tokens_exclude_other_realms() {
 }
 
 #[test]
-fn the_audit_row_names_the_user_of_the_request() {
+fn audit_row_records_the_requested_user() {
     let mut state = TestState::with_users();
     for (user, realm, expected) in
         [("carol@LAB", "", ("carol", "lab")), ("nobody", "", ("nobody", "corp")), ("", "Lab", ("", "lab"))]

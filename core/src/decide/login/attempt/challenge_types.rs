@@ -2,7 +2,7 @@
 
 use super::{Context, LoginInput};
 use crate::decide::pin::policy_realms;
-use crate::decide::policy_lookup::{PolicyTarget, value, value_at};
+use crate::decide::policy_lookup::{PolicyTarget, value, value_for_entry_point};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::CHALLENGE_RESPONSE;
 use crate::policy::value::words;
@@ -18,7 +18,7 @@ pub(super) struct ChallengeTypes {
 impl ChallengeTypes {
     /// Reads the types from the policies of the user's realm, or of the tokens' realms if there is no user.
     /// Self-service logins challenge every type.
-    pub(super) fn of_login(
+    pub(super) fn for_login(
         cx: &mut Context<'_>,
         login: &LoginInput<'_>,
         serials: &[Serial],
@@ -27,8 +27,10 @@ impl ChallengeTypes {
         let mut preference = Self { all: login.is_second_step && entry.is_self_service(), types: Vec::new() };
         match login.auth.user {
             Some(user) => {
-                preference
-                    .add(value_at(cx, entry, &CHALLENGE_RESPONSE, PolicyTarget::user(user))?.as_deref());
+                preference.add(
+                    value_for_entry_point(cx, entry, &CHALLENGE_RESPONSE, PolicyTarget::user(user))?
+                        .as_deref(),
+                );
             }
             None => {
                 for realm in policy_realms(cx, serials) {

@@ -47,7 +47,7 @@ impl<'a> LoginInput<'a> {
         }
     }
 
-    pub(super) fn by_phone(&self) -> bool {
+    pub(super) fn is_from_phone(&self) -> bool {
         self.responder == Responder::Phone
     }
 

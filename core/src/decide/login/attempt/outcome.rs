@@ -77,7 +77,7 @@ impl TokenChecker<'_> {
             // Clients vary in how they capitalize "true".
             let wants_offline = self.login.options.get("use_offline");
             if wants_offline.is_some_and(|text| text.eq_ignore_ascii_case("true")) {
-                verdict.offline = offline::data(cx, self.login.auth.user, &used.serial)?;
+                verdict.offline = offline::data_for_token(cx, self.login.auth.user, &used.serial)?;
             }
             let rules = used.token.token_type.rules();
             verdict.warning = rules.warning(&used.usage);
@@ -112,7 +112,7 @@ impl TokenChecker<'_> {
             if lockout::has_failures(&candidate.usage) {
                 lockout::clear(Arc::make_mut(&mut candidate.usage));
             }
-            if candidate.advance().is_none() {
+            if candidate.advance_counter().is_none() {
                 continue;
             }
             candidate.limits.count_success(Arc::make_mut(&mut candidate.usage));
@@ -151,7 +151,7 @@ impl TokenChecker<'_> {
                 && all.iter().all(|other| other.id == answered.id || !other.record.open)
         };
         if is_own {
-            challenge::close(cx, answered, self.login.by_phone());
+            challenge::close(cx, answered, self.login.is_from_phone());
         } else {
             challenge::consume(cx, answered, false);
         }
@@ -298,7 +298,7 @@ impl FailureScope {
 
 impl CheckedToken {
     /// Advances the token's counter if the OTP was correct.
-    fn advance(&mut self) -> Option<()> {
+    fn advance_counter(&mut self) -> Option<()> {
         let CheckResult::Valid { proof, .. } = &self.result else { return None };
         self.token.token_type.rules().advance(Arc::make_mut(&mut self.usage), proof.clone());
         Some(())
@@ -321,7 +321,7 @@ fn reject_multiple_matches(cx: &mut Context<'_>, candidates: &mut [CheckedToken]
     audit_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Valid { .. }));
     cx.note_failure(FailureReason::SeveralTokensMatch);
     for candidate in candidates {
-        if candidate.advance().is_some() {
+        if candidate.advance_counter().is_some() {
             candidate.limits.count_attempt(Arc::make_mut(&mut candidate.usage));
         }
         if let CheckResult::Valid { answered: Some(answered), .. } = &candidate.result {

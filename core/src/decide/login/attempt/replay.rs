@@ -39,16 +39,16 @@ impl TokenChecker<'_> {
         subject: &CandidateToken<'_>,
     ) -> Result<bool, Interruption> {
         if self.login.transaction.is_some()
-            && self.was_accepted_last(cx, subject, self.login.submitted.expose())?
+            && self.is_last_accepted_otp(cx, subject, self.login.submitted.expose())?
         {
             return Ok(true);
         }
         let split = self.split(subject);
-        Ok(self.was_accepted_last(cx, subject, split.otp)?
+        Ok(self.is_last_accepted_otp(cx, subject, split.otp)?
             && (self.pins.mode() == OtpPinMode::Password || self.accepts_pin(cx, subject, &split)?))
     }
 
-    fn was_accepted_last(
+    fn is_last_accepted_otp(
         &self,
         cx: &Context<'_>,
         subject: &CandidateToken<'_>,

@@ -9,13 +9,13 @@ impl TokenChecker<'_> {
     ///
     /// The first match wins, local or upstream, so it does not matter which other servers have responded by then.
     pub(super) fn check_upstream_tokens(&mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if self.has_valid() {
+        if self.has_valid_token() {
             return Ok(());
         }
         self.may_query_upstream = true;
         let mut queries = Vec::new();
         for candidate in std::mem::take(&mut self.candidates) {
-            if !matches!(candidate.result, CheckResult::Deferred) || self.has_valid() {
+            if !matches!(candidate.result, CheckResult::Deferred) || self.has_valid_token() {
                 self.candidates.push(candidate);
                 continue;
             }
@@ -27,10 +27,10 @@ impl TokenChecker<'_> {
                 result => result?,
             }
         }
-        if self.has_valid() { Ok(()) } else { cx.ask_all(queries) }
+        if self.has_valid_token() { Ok(()) } else { cx.ask_all(queries) }
     }
 
-    fn has_valid(&self) -> bool {
+    fn has_valid_token(&self) -> bool {
         self.candidates.iter().any(|candidate| matches!(candidate.result, CheckResult::Valid { .. }))
     }
 }

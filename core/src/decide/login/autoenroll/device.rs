@@ -9,8 +9,8 @@ use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::login::attempt::accept_with_detail;
 use crate::decide::login::verdict::{UsedToken, Verdict};
-use crate::decide::login::attempt::{accept_with_detail};
 use crate::decide::login::without_pin;
 use crate::decide::messages::notifications::link_email;
 use crate::decide::messages::outbox::{DeliveryMode, PreparedMessage, enqueue};
@@ -30,7 +30,7 @@ use crate::token::challenge::Attribute;
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::user::Serial;
 
-const LINK_HOURS: u64 = 2;
+const LINK_LIFETIME_HOURS: u64 = 2;
 
 const SCAN_PROMPT: &str = "Scan the code with your authenticator app, then enter the code that it shows";
 const REGISTER_PROMPT: &str = "Create a passkey for this account";
@@ -45,7 +45,7 @@ pub(super) fn begin(
     init: &Init,
     password: &SecretText,
 ) -> Result<Verdict, Stop> {
-    sessions::require_level(cx)?;
+    sessions::require_session_support(cx)?;
     let auth = AuthContext::new(cx, source, Some(user));
     let by_link = source.is_text_only || is_on(cx, &AUTOENROLLMENT_LINK, PolicyTarget::user(user))?;
     if by_link && let Some(sent) = token_with_valid_link(cx, user)? {
@@ -64,13 +64,13 @@ pub(super) fn begin(
         return issue_challenge(cx, auth, serial, message, options.chain(code).collect());
     }
     Quota::for_owner(&user.owner).consume(cx, QuotaKind::Message)?;
-    let link = create_link(cx, user, serial.clone(), LINK_HOURS)?.link;
+    let link = create_link(cx, user, serial.clone(), LINK_LIFETIME_HOURS)?.link;
     let verdict = issue_challenge(cx, auth, serial.clone(), LINK_SENT_PROMPT, Vec::new())?;
     for challenged in verdict.challenges() {
         let missing = || {
             Refusal::Other("failed to send the link: no email provider or no address for the user".to_owned())
         };
-        let email = link_email(cx, user, (&serial, &challenged.transaction_id), &link, LINK_HOURS)?
+        let email = link_email(cx, user, (&serial, &challenged.transaction_id), &link, LINK_LIFETIME_HOURS)?
             .ok_or_else(missing)?;
         enqueue(cx, PreparedMessage { enrolled: Some(serial.clone()), ..email }, DeliveryMode::BeforeReply)?;
     }
@@ -104,7 +104,7 @@ fn issue_challenge(
 }
 
 /// Checks the response if the transaction belongs to a pending token. The first valid response completes the login.
-pub(crate) fn answer(
+pub(crate) fn check_enrollment_response(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
     transaction: &str,
@@ -112,7 +112,7 @@ pub(crate) fn answer(
 ) -> Result<Option<Verdict>, Stop> {
     let Some(user) = auth.user else { return Ok(None) };
     let Some(serial) = pending_token(cx, user)? else { return Ok(None) };
-    if !super::may_finish(cx, user)? {
+    if !super::may_complete_enrollment(cx, user)? {
         return Ok(None);
     }
     let Some(token) = cx.view.token(&serial) else { return Ok(None) };

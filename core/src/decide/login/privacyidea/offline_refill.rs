@@ -11,7 +11,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::offline::is_allowed;
-use crate::decide::login::verdict::{UsedToken};
+use crate::decide::login::verdict::UsedToken;
 use crate::decide::login::without_pin::is_usable_by;
 use crate::decide::pin::Split;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
@@ -57,7 +57,9 @@ pub(super) fn initial_credentials(
         }));
     }
     // A login served from `auth_cache` has already received its codes.
-    if token.token_type != TokenType::Hmac || position(cx, (serial, token), submitted, 1)?.is_none() {
+    if token.token_type != TokenType::Hmac
+        || consumed_code_position(cx, (serial, token), submitted, 1)?.is_none()
+    {
         return Ok(None);
     }
     issue_codes(cx, (serial, token), submitted, OFFLINE_CODE_COUNT).map(Some)
@@ -109,7 +111,7 @@ impl Request for Refill {
         if token.token_type == TokenType::Fido2 {
             return Ok(Some(passkey_credentials(&token)));
         }
-        let used = position(cx, (serial, &token), self.pass.expose(), OFFLINE_CODE_COUNT)?;
+        let used = consumed_code_position(cx, (serial, &token), self.pass.expose(), OFFLINE_CODE_COUNT)?;
         let used = used.ok_or_else(|| Refusal::Other(FailureReason::WrongOtp.sentence().to_owned()))?;
         issue_codes(cx, (serial, &token), self.pass.expose(), used).map(Some)
     }
@@ -153,7 +155,7 @@ fn split<'t>(cx: &mut Context<'_>, token: &TokenV1, submitted: &'t str) -> Split
 }
 
 /// Returns the 1-based position of the submitted code among the last `window` consumed codes.
-fn position(
+fn consumed_code_position(
     cx: &mut Context<'_>,
     (serial, token): (&Serial, &TokenV1),
     submitted: &str,

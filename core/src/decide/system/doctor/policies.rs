@@ -14,7 +14,7 @@ use crate::user::PolicyName;
 /// The `autoenrollment` values that select a token type.
 const AUTOENROLL_TYPES: [&str; 5] = ["*", "sms", "email", "totp", "fido2"];
 /// The permissions to enroll a static password token.
-const STATIC_RIGHTS: [&str; 2] = ["enrollPW", "enrollSPASS"];
+const STATIC_TOKEN_ENROLL_ACTIONS: [&str; 2] = ["enrollPW", "enrollSPASS"];
 
 /// A risk, and the actions that cause it.
 type RiskyActions<'a> = (PolicyRisk, Vec<&'a str>);
@@ -33,17 +33,17 @@ fn active(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
     policies.iter().map(|policy| &**policy).filter(|policy| policy.fields.active)
 }
 
-fn has_any_client(policy: &Policy) -> bool {
+fn applies_to_all_clients(policy: &Policy) -> bool {
     policy.fields.client.trim() == "*"
 }
 
-fn has_any_time(policy: &Policy) -> bool {
+fn applies_at_all_times(policy: &Policy) -> bool {
     policy.fields.time.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
 }
 
 /// Returns true if a policy applies to every client address at all times.
 pub(super) fn is_unconditional(policy: &Policy) -> bool {
-    has_any_client(policy) && has_any_time(policy)
+    applies_to_all_clients(policy) && applies_at_all_times(policy)
 }
 
 /// Returns an unused policy name, because `policy set` would overwrite an existing policy.
@@ -131,7 +131,7 @@ fn selfservice_risks<'a>(
     if matches!(fresh_factor, Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0))) {
         risks.push((PolicyRisk::FreshFactorOff { has_mfa_login }, vec![selfservice::FRESH_FACTOR.name]));
     }
-    let rights: Vec<&str> = granted().filter(|name| STATIC_RIGHTS.contains(name)).collect();
+    let rights: Vec<&str> = granted().filter(|name| STATIC_TOKEN_ENROLL_ACTIONS.contains(name)).collect();
     if !rights.is_empty() {
         risks.push((PolicyRisk::StaticEnrollment, rights));
     }
@@ -141,8 +141,8 @@ fn selfservice_risks<'a>(
 /// Returns true if the `mfa_login` policy applies whenever `policy` does. Users and realms are not compared, because
 /// `mfa_login` ignores them.
 fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
-    (has_any_client(mfa_login) || mfa_login.fields.client == policy.fields.client)
-        && (has_any_time(mfa_login) || mfa_login.fields.time == policy.fields.time)
+    (applies_to_all_clients(mfa_login) || mfa_login.fields.client == policy.fields.client)
+        && (applies_at_all_times(mfa_login) || mfa_login.fields.time == policy.fields.time)
 }
 
 /// Returns true if the action, in a policy that names a realm, also applies to users whose token is in another realm.

@@ -98,7 +98,7 @@ fn suggests_deleting_only_single_purpose_policies() {
 }
 
 #[test]
-fn passthru_for_single_logins_is_a_warning() {
+fn passthru_for_named_users_is_a_warning() {
     for (user, expected) in
         [("printer, scanner", "passthru"), ("staff:", "passthru!"), ("*, -alice", "passthru!")]
     {
@@ -155,7 +155,7 @@ fn settings_that_accept_any_password_are_serious() {
 }
 
 #[test]
-fn a_missing_safe_default_is_serious_where_a_policy_needs_it() {
+fn disabled_secure_default_is_serious_if_a_policy_relies_on_it() {
     let [userservice, passkeys, pin] = SECURE_DEFAULTS;
     for (key, [scope, action, realm], expected) in [
         (userservice, ["selfservice", "history", "corp"], "userservice_factor_off!"),
@@ -174,7 +174,7 @@ fn a_missing_safe_default_is_serious_where_a_policy_needs_it() {
 }
 
 #[test]
-fn administrators_need_mfa_login_from_everywhere_at_all_times() {
+fn admin_mfa_policy_must_be_unconditional() {
     let required = || policy("authentication", "mfa_login");
     for (changed, expected) in [
         (required(), ""),
@@ -219,7 +219,7 @@ fn override_must_be_at_least_as_specific() {
 }
 
 #[test]
-fn disabled_static_and_unpaired_tokens_do_not_count() {
+fn disabled_static_and_unpaired_tokens_are_not_second_factors() {
     let changes: [fn(&mut TokenV1); 4] = [
         |token| token.active = false,
         |token| token.owner = None,
@@ -249,7 +249,7 @@ fn administrators_from_a_resolver_are_counted() {
 }
 
 #[test]
-fn unsigned_radius_requests_matter_over_udp_only() {
+fn unsigned_radius_is_reported_only_for_udp_clients() {
     let mut state = hardened();
     let secret =
         RadiusCredential::Secret(state.keyring.seal(Purpose::RadiusClient, "vpn", b"s", [1; 12]).unwrap());
@@ -265,7 +265,7 @@ fn unsigned_radius_requests_matter_over_udp_only() {
 }
 
 #[test]
-fn reports_unlimited_pairings_and_static_passwords() {
+fn reports_non_expiring_pairings_and_static_passwords() {
     let (waiting, deadline) = (("state", "unpaired"), ("pairing_until", "1795296600"));
     for (token_type, info, expected) in [
         (TokenType::Qr, vec![("state", "pairing_url_sent")], "pairing_never_expires!"),

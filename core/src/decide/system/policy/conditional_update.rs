@@ -30,7 +30,7 @@ pub enum PolicyUpdateOutcome {
 }
 
 /// Returns true if the texts are equal apart from line endings, which browsers rewrite.
-fn is_same(one: &str, other: &str) -> bool {
+fn eq_ignoring_line_endings(one: &str, other: &str) -> bool {
     one.replace("\r\n", "\n") == other.replace("\r\n", "\n")
 }
 
@@ -42,7 +42,10 @@ impl Request for UpdatePolicy {
         let mut writer = Writer::new(cx);
         let name = PolicyName::from(self.name.as_str());
         let current = writer.get(&name).cloned();
-        if !is_same(&current.as_deref().map_or_else(String::new, |policy| export([policy])), &self.expected) {
+        if !eq_ignoring_line_endings(
+            &current.as_deref().map_or_else(String::new, |policy| export([policy])),
+            &self.expected,
+        ) {
             cx.note(&format!("policy {name} was modified concurrently"));
             return Ok(PolicyUpdateOutcome::Conflict(current));
         }

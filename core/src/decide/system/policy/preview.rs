@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_user_nothing_is_audited() {
+    fn preview_without_a_user_is_not_audited() {
         let mut state = state();
         let rows = state.audit.len();
         let preview = run_preview(&mut state, draft("authentication", "otppin=1", "*", "corp"), "");

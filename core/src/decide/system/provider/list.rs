@@ -67,7 +67,7 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn providers_are_listed_in_the_order_in_which_they_are_tried() {
+    fn providers_are_listed_in_failover_order() {
         let mut state = TestState::with_users();
         for (channel, name, class) in [
             ("email", "post", "SMTPEmailProvider"),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify};
-use crate::decide::rights::{GrantedRealms, denied_user};
+use crate::decide::rights::{GrantedRealms, user_access_denied};
 use crate::decision::{Refusal, Stop};
 use crate::import::Row;
 use crate::policy::catalogue::admin;
@@ -70,7 +70,7 @@ fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>)
     // Check permissions first, so that errors do not reveal which users exist in other realms.
     for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign, &admin::ASSIGN)] {
         if !granted.has_user(cx, params, &identified) {
-            return Err(denied_user(action, params));
+            return Err(user_access_denied(action, params));
         }
     }
     let user = match identified {

@@ -17,7 +17,7 @@ pub(super) fn choose_serial<'r>(cx: &mut Context<'_>, row: &'r Row) -> Result<&'
     let (short, long) = (Serial::from(row.serial()), Serial::from(identity.serial.as_str()));
     let is_taken = match cx.view.token(&short) {
         _ if cx.view.token(&long).is_some() => true,
-        Some(stored) => is_other_key(cx, (&short, &stored), row)?,
+        Some(stored) => is_different_yubikey(cx, (&short, &stored), row)?,
         None => identity.collision == SerialCollision::Subsequent,
     };
     Ok(if is_taken { &identity.serial } else { row.serial() })
@@ -25,7 +25,11 @@ pub(super) fn choose_serial<'r>(cx: &mut Context<'_>, row: &'r Row) -> Result<&'
 
 /// Returns true if the stored token is a different physical key, rather than the same key with a new seed. The token's
 /// description holds the public ID unless it was edited.
-fn is_other_key(cx: &Context<'_>, (serial, stored): (&Serial, &TokenV1), row: &Row) -> Result<bool, Stop> {
+fn is_different_yubikey(
+    cx: &Context<'_>,
+    (serial, stored): (&Serial, &TokenV1),
+    row: &Row,
+) -> Result<bool, Stop> {
     let Some(identity) = &row.identity else { return Ok(false) };
     if stored.description.eq_ignore_ascii_case(&identity.public_id) {
         return Ok(false);

@@ -195,7 +195,7 @@ fn reset_clears_failures_only() {
 }
 
 #[test]
-fn device_pins_are_refused_by_types_without_one() {
+fn device_pin_is_rejected_for_unsupported_token_types() {
     let mut state = state();
     let set = |serial: Option<&str>, pin: Option<&str>| SetPin {
         serial: serial.map(Into::into),
@@ -214,7 +214,7 @@ fn device_pins_are_refused_by_types_without_one() {
 
 /// Searching the audit log by user must find changes to that user's tokens.
 #[test]
-fn audit_rows_name_owner_and_realm() {
+fn audit_rows_include_owner_and_realm() {
     let one = |serial: &str| Selection::serial(serial);
     let mut state = state();
     state.run(&SetActive { selection: one("H1"), active: false }).unwrap();

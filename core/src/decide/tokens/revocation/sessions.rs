@@ -62,7 +62,7 @@ pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScop
             cx.view.delete(key);
             *(if is_link { &mut ended.links } else { &mut ended.sessions }) += 1;
         }
-        discard_own_enrollments(cx, owner, own_token.as_ref());
+        discard_user_initiated_enrollments(cx, owner, own_token.as_ref());
     }
     if ended.sessions > 0 {
         cx.note(&format!("sessions ended: {}", ended.sessions));
@@ -83,7 +83,7 @@ fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(K
 ///
 /// The token list is not recorded: a session that starts an enrollment concurrently changes its own record, which is
 /// already a precondition.
-fn discard_own_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
+fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
     let is_own = |token: &TokenV1| is_pending(token) && !EnrollmentOrigin::Administrator.is_origin_of(token);
     let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfOwner(owner.clone()));
     for key in keys {

@@ -39,7 +39,7 @@ pub(super) fn add_aliases(
     }
     let should_compare = pairs.len() <= LOOKUPS_MAX;
     for (owner, other) in pairs {
-        if !should_compare || !are_different(cx, &owner, &other)? {
+        if !should_compare || !are_different_users(cx, &owner, &other)? {
             owners.insert(other);
         }
     }
@@ -57,7 +57,7 @@ fn may_have_session(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> b
 }
 
 /// Returns true if the resolvers confirm that the owners are different users. Returns false if one is unavailable.
-fn are_different(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Result<bool, Stop> {
+fn are_different_users(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Result<bool, Stop> {
     let other = match user_by_id(cx, other)? {
         UserLookup::Entry(entry) => entry,
         UserLookup::Absent => return Ok(true),

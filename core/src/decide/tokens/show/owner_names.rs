@@ -14,7 +14,7 @@ use crate::user::{ResolverSpec, UserEntry, UserId};
 
 /// Maximum number of users per resolver to look up by ID. Above this, all users are listed in one query, which the
 /// server may truncate.
-pub(super) const IDS_MAX: usize = 1000;
+pub(super) const ID_LOOKUPS_MAX: usize = 1000;
 
 #[derive(Debug, Default)]
 pub(super) struct OwnerIds(pub(super) BTreeMap<ResolverSpec, BTreeSet<UserId>>);
@@ -73,7 +73,7 @@ impl OwnerNames {
     ) -> Result<Self, Stop> {
         let mut names = Self::default();
         for (spec, ids) in &owners.0 {
-            let users = if ids.len() > IDS_MAX {
+            let users = if ids.len() > ID_LOOKUPS_MAX {
                 cx.acquire_permit(LongList::Users, page)?;
                 search_users(cx, spec, &[])?
             } else {

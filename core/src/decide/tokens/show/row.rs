@@ -85,7 +85,7 @@ impl InfoView {
     pub fn new(token: &TokenV1, usage: &UsageV1) -> Self {
         let mut info = token.info.clone();
         crate::token::mask_server(&mut info);
-        let usage_info = usage.info.iter().filter(|(key, _)| !lockout::is_state_key(key));
+        let usage_info = usage.info.iter().filter(|(key, _)| !lockout::is_lock_state_key(key));
         info.extend(usage_info.map(|(key, value)| (key.clone(), value.clone())));
         let mut number = |key: &str, value: Option<u64>| {
             if let Some(value) = value {

@@ -6,7 +6,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::owner_names::{IDS_MAX, OwnerIds, OwnerNames};
+use super::owner_names::{ID_LOOKUPS_MAX, OwnerIds, OwnerNames};
 use super::row::{TokenRow, rows};
 use super::{ShowTokens, TokenPage};
 use crate::context::{Context, Request};
@@ -60,7 +60,7 @@ impl Request for StreamTokens {
         let Self(show) = self;
         let page = show.find(cx, true)?;
         let found = if page.serials.len() > ROWS_MAX {
-            let names = names(cx, &page, &show.user_fields)?;
+            let names = look_up_owner_names(cx, &page, &show.user_fields)?;
             let user_fields = show.user_fields.clone();
             Rows::Deferred(Arc::new(LargePage { page: Arc::clone(&page), user_fields, names }))
         } else {
@@ -74,7 +74,11 @@ impl Request for StreamTokens {
 ///
 /// Passwd files are in memory, so their owners can be looked up cheaply per batch. An LDAP or SQL resolver would get
 /// half a million queries.
-fn names(cx: &mut Context<'_>, page: &Arc<SerialPage>, fields: &[String]) -> Result<OwnerNames, Stop> {
+fn look_up_owner_names(
+    cx: &mut Context<'_>,
+    page: &Arc<SerialPage>,
+    fields: &[String],
+) -> Result<OwnerNames, Stop> {
     let state = cx.view.unrecorded();
     let mut owners = OwnerIds::default();
     for serial in &page.serials {
@@ -88,7 +92,7 @@ fn names(cx: &mut Context<'_>, page: &Arc<SerialPage>, fields: &[String]) -> Res
     let configuration = cx.view.configuration();
     owners.0.retain(|spec, ids| {
         let kind = configuration.sources.get(spec).map(|source| source.definition.kind);
-        ids.len() <= IDS_MAX || kind != Some(ResolverKind::Passwd)
+        ids.len() <= ID_LOOKUPS_MAX || kind != Some(ResolverKind::Passwd)
     });
     OwnerNames::look_up(cx, &owners, fields, Some(page))
 }
@@ -124,7 +128,7 @@ mod tests {
     /// Creates a state with a few owners in `guests`, and too many in `staff` to look them up by ID.
     fn state() -> TestState {
         let mut state = TestState::with_users();
-        for number in 0..IDS_MAX + 200 {
+        for number in 0..ID_LOOKUPS_MAX + 200 {
             let (resolver, realm) = if number % 10 == 0 { ("guests", "lab") } else { ("staff", "corp") };
             let id = format!("id{number}");
             state.add_user(resolver, &format!("user{number}"), &id);

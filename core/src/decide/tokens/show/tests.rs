@@ -318,7 +318,7 @@ fn many_owners_cost_one_query_per_resolver() {
 
 /// The text is what Python's `json.dumps(info, indent=0)` prints.
 #[test]
-fn token_information_joins_definition_and_usage() {
+fn token_info_combines_settings_and_usage() {
     let mut state = state();
     assert_eq!(state.run(&ShowTokens::default()).unwrap().rows[0].info.text(), "");
     state.change_token("A1", |token| {

@@ -112,7 +112,7 @@ mod tests {
     use crate::decision::Refusal;
     use crate::test_state::TestState;
 
-    fn file(name: &str) -> SetResolver {
+    fn passwd_draft(name: &str) -> SetResolver {
         SetResolver {
             kind: Some("passwdresolver".to_owned()),
             parameters: BTreeMap::from([("fileName".to_owned(), name.to_owned())]),
@@ -120,7 +120,7 @@ mod tests {
         }
     }
 
-    fn directory(name: &str, previous: &str, uri: &str, password: &str) -> SetResolver {
+    fn ldap_draft(name: &str, previous: &str, uri: &str, password: &str) -> SetResolver {
         ldap(name, previous, &[("LDAPURI", Some(uri)), ("BINDPW", Some(password))])
     }
 
@@ -131,7 +131,7 @@ mod tests {
             state.add_user(NAME, &format!("user{number}"), &format!("n{number}"));
         }
         let before = state.run(&GetResolvers).unwrap();
-        let sample = state.run(&TestResolverDraft(file("/f"))).unwrap().unwrap();
+        let sample = state.run(&TestResolverDraft(passwd_draft("/f"))).unwrap().unwrap();
         let logins: Vec<&str> = sample.first.iter().map(|user| user.login.as_str()).collect();
         assert_eq!(logins, ["user0", "user1", "user2", "user3", "user4"]);
         assert_eq!((sample.users, sample.problem.as_str()), (7, ""));
@@ -142,18 +142,21 @@ mod tests {
     fn unavailable_resolver_is_reported_as_a_test_failure() {
         let mut state = TestState::with_users();
         state.unavailable.insert(TestState::spec(NAME));
-        let problem = state.run(&TestResolverDraft(file("/f"))).unwrap().unwrap_err();
+        let problem = state.run(&TestResolverDraft(passwd_draft("/f"))).unwrap().unwrap_err();
         assert!(problem.message.contains("does not answer"), "{problem}");
         assert!(!state.last_audit().success);
-        assert_eq!(state.run(&TestResolverDraft(file(""))), Err(Refusal::MissingParameter("fileName")));
+        assert_eq!(
+            state.run(&TestResolverDraft(passwd_draft(""))),
+            Err(Refusal::MissingParameter("fileName"))
+        );
     }
 
     #[test]
     fn a_stored_password_is_not_sent_to_another_server() {
         let mut state = TestState::with_users();
-        state.run(&directory("corp", "", "ldap://a", "geheim")).unwrap();
-        assert!(state.run(&TestResolverDraft(directory("corp", "corp", "ldap://a", ""))).unwrap().is_ok());
-        let elsewhere = TestResolverDraft(directory("corp", "corp", "ldap://evil", ""));
+        state.run(&ldap_draft("corp", "", "ldap://a", "geheim")).unwrap();
+        assert!(state.run(&TestResolverDraft(ldap_draft("corp", "corp", "ldap://a", ""))).unwrap().is_ok());
+        let elsewhere = TestResolverDraft(ldap_draft("corp", "corp", "ldap://evil", ""));
         assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
     }
 
@@ -161,12 +164,12 @@ mod tests {
     #[test]
     fn failed_draft_probes_resolvers_on_the_same_server() {
         let mut state = TestState::with_users();
-        state.run(&directory("corp", "", "ldap://a, ldap://b", "geheim")).unwrap();
-        state.run(&directory("other", "", "ldap://c", "geheim")).unwrap();
+        state.run(&ldap_draft("corp", "", "ldap://a, ldap://b", "geheim")).unwrap();
+        state.run(&ldap_draft("other", "", "ldap://c", "geheim")).unwrap();
         state.unavailable.insert(spec(crate::record::ResolverKind::Ldap, NAME));
         let mut probed = |uri: &str| {
             state.questions.clear();
-            assert!(state.run(&TestResolverDraft(directory("", "", uri, "x"))).unwrap().is_err());
+            assert!(state.run(&TestResolverDraft(ldap_draft("", "", uri, "x"))).unwrap().is_err());
             let name = |question: &Question| {
                 let Question::TestResolver { resolver } = question else { return None };
                 Some(resolver.spec.resolver().to_string())

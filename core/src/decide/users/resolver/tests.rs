@@ -425,7 +425,7 @@ fn changing_the_id_attribute_remaps_token_owners() {
 }
 
 #[test]
-fn migration_moves_tokens_of_shared_logins() {
+fn migration_moves_tokens_of_users_in_both_resolvers() {
     let mut state = TestState::with_users();
     state.add_user("guests", "alice", "g1");
     add_token(&mut state, "T1", Some(("staff", "u1")), &["corp"]);

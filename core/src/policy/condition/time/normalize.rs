@@ -18,8 +18,8 @@ struct Unit {
     rule: &'static str,
 }
 
-const WEEKDAY: usize = 4;
-const YEAR: usize = 5;
+const WEEKDAY_POSITION: usize = 4;
+const YEAR_POSITION: usize = 5;
 /// The alternative number for Sunday.
 const SUNDAY: u64 = 7;
 
@@ -110,7 +110,7 @@ impl Unit {
     /// Checks a value's range and maps weekday 7 to 0.
     fn validate(&self, position: usize, value: u64) -> Result<u64, InvalidTime> {
         match value {
-            SUNDAY if position == WEEKDAY => Ok(0),
+            SUNDAY if position == WEEKDAY_POSITION => Ok(0),
             _ if (self.min..=self.max).contains(&value) => Ok(value),
             _ => Err(self.out_of_range(&value)),
         }
@@ -120,25 +120,25 @@ impl Unit {
 /// Expands a range. A reversed range wraps around the end of the day, week, month or year.
 fn range(position: usize, unit: &Unit, text: &str, from: u64, to: u64) -> Result<String, InvalidTime> {
     let Unit { min, max, .. } = *unit;
-    if position == WEEKDAY && (from, to) == (min, SUNDAY) {
-        return Ok(span(min, max));
+    if position == WEEKDAY_POSITION && (from, to) == (min, SUNDAY) {
+        return Ok(format_range(min, max));
     }
     // Tolerate ranges that are off by one, because `0-24` is commonly used to mean all hours.
     let is_one_too_long = from.saturating_add(1) >= min && to <= max + 1 && from <= max && to >= min;
-    if from <= to && is_one_too_long && position != WEEKDAY && position != YEAR {
+    if from <= to && is_one_too_long && position != WEEKDAY_POSITION && position != YEAR_POSITION {
         return Ok(text.to_owned());
     }
     let (first, last) = (unit.validate(position, from)?, unit.validate(position, to)?);
     if first <= last {
-        return Ok(if (first, last) == (from, to) { text.to_owned() } else { span(first, last) });
+        return Ok(if (first, last) == (from, to) { text.to_owned() } else { format_range(first, last) });
     }
-    if position == YEAR {
+    if position == YEAR_POSITION {
         return Err(InvalidTime::Years(text.into()));
     }
-    Ok(format!("{},{}", span(first, max), span(min, last)))
+    Ok(format!("{},{}", format_range(first, max), format_range(min, last)))
 }
 
-fn span(first: u64, last: u64) -> String {
+fn format_range(first: u64, last: u64) -> String {
     if first == last { first.to_string() } else { format!("{first}-{last}") }
 }
 
@@ -158,7 +158,7 @@ fn expand_stepped_range(
         unit.validate(position, value(to)?)?,
     );
     // A stepped year range could expand to thousands of values.
-    if position == YEAR {
+    if position == YEAR_POSITION {
         return Err(wrong());
     }
     let values: Vec<u64> = if first <= last {
@@ -177,7 +177,7 @@ fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
     if [&day, &month, &weekday].into_iter().all(|field| *field == Field::Any) {
         return Ok(true);
     }
-    let Some(Unit { min, max, .. }) = UNITS.get(YEAR) else { return Ok(true) };
+    let Some(Unit { min, max, .. }) = UNITS.get(YEAR_POSITION) else { return Ok(true) };
     let years = (*min..=*max).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
     let mut dates = years.flat_map(|year| (1..=12).map(move |month| (year, month)));
     Ok(dates.any(|(year, number)| {
@@ -283,7 +283,7 @@ mod tests {
 
     /// Columns stored by older versions keep their meaning but produce a warning.
     #[test]
-    fn legacy_windows_still_never_match() {
+    fn impossible_legacy_windows_warn_and_never_match() {
         let midnight = WallTime { minute: 0, hour: 0, day: 18, month: 12, weekday: 0, year: 2026 };
         for (stored, warning) in [
             ("* 22-6 * * * *", "convert it to '* 22-23,0-6 * * * *'"),

@@ -112,7 +112,7 @@ fn edge_cases() {
 
 /// A string that looks like `login@realm` may be a plain login.
 #[test]
-fn logins_may_be_addresses() {
+fn logins_may_be_email_addresses() {
     let entry = UserEntry::new("1".into(), "a@b.c".to_owned(), std::collections::BTreeMap::new());
     let mail = Identity { entry: Some(&entry), ..identity("a@b.c", "r1", "res1") };
     for (text, expected) in [
@@ -231,7 +231,7 @@ fn commas_in_dn_do_not_split_conditions() {
         ("#m, b=c", &["#m", "b=c"]),
         ("#m == x=1, #n == y=2, z=3", &["#m == x=1", "#n == y=2, z=3"]),
     ] {
-        assert_eq!(conditions(list), expected, "{list}");
+        assert_eq!(split_conditions(list), expected, "{list}");
     }
     let condition = UserCondition::parse("hans, #b == 1, *@r1#a ~= cn=a,ou=b, !#b").unwrap();
     assert_eq!(condition.attributes().collect::<Vec<_>>(), ["b", "a", "b"]);

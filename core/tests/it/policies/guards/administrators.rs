@@ -12,7 +12,7 @@ fn with_token_in(realm: &str) -> Site {
     site
 }
 
-fn is_needed(step: &SecondFactorResult) -> bool {
+fn requires_second_factor(step: &SecondFactorResult) -> bool {
     matches!(step, SecondFactorResult::Needed { .. })
 }
 
@@ -21,7 +21,10 @@ fn user_with_the_same_name_does_not_waive_mfa() {
     let mut site = with_token_in(ADMINS);
     site.state.add_user("res2", "hans", "another-hans");
     site.state.add_realm(ADMINS, &["res1", "res2"]);
-    assert!(is_needed(&site.admin_sign_in("res1", "")) && is_needed(&site.admin_sign_in("res2", "")));
+    assert!(
+        requires_second_factor(&site.admin_sign_in("res1", ""))
+            && requires_second_factor(&site.admin_sign_in("res2", ""))
+    );
     assert_eq!(site.admin_sign_in("res2", &pin_and_otp(0)), SecondFactorResult::Rejected);
     assert_eq!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted);
 }
@@ -75,7 +78,7 @@ fn policies_naming_the_admin_realm_apply() {
 }
 
 #[test]
-fn an_upgraded_cluster_keeps_its_rule_for_the_pin() {
+fn upgraded_cluster_keeps_its_pin_behavior() {
     let mut site = with_token_in(ADMINS);
     site.policy(p("otppin=password")).state.set(security::ADMIN_TOKEN_PIN, "False");
     assert_eq!(site.admin_sign_in("res1", &format!("{PASSWORD}{}", O[0])), SecondFactorResult::Accepted);

@@ -21,11 +21,13 @@ fn push_confirmation_completes_only_its_own_login() {
         for (thief_ip, owner_ip) in [("203.0.113.66", "198.51.100.7"), ("same", "same"), ("", "")] {
             let mut site = site();
             site.add_phone("r1");
-            let thief = transaction(&site.log_in_at(entry, at_station(request("hans", PIN), thief_ip)));
-            let own = site.log_in_at(entry, at_station(request("hans", PIN), owner_ip));
+            let thief =
+                transaction(&site.log_in_at(entry, with_calling_station(request("hans", PIN), thief_ip)));
+            let own = site.log_in_at(entry, with_calling_station(request("hans", PIN), owner_ip));
             assert!(site.tap(own.challenges()));
-            let mut collect =
-                |id: &str, at| site.log_in_at(entry, at_station(answer("hans", "", id), at)).accepted;
+            let mut collect = |id: &str, at| {
+                site.log_in_at(entry, with_calling_station(answer("hans", "", id), at)).accepted
+            };
             let own = transaction(&own);
             assert_eq!(
                 [collect(&thief, thief_ip), collect(&own, owner_ip), collect(&own, owner_ip)],
@@ -37,11 +39,11 @@ fn push_confirmation_completes_only_its_own_login() {
 }
 
 #[test]
-fn two_stations_with_the_same_packet_key_are_two_logins() {
+fn calling_stations_sharing_a_packet_key_get_separate_logins() {
     let mut site = site();
     site.add_phone("r1");
     let packet = |station| {
-        at_station(Check { idempotency_key: Some("0".to_owned()), ..request("hans", PIN) }, station)
+        with_calling_station(Check { idempotency_key: Some("0".to_owned()), ..request("hans", PIN) }, station)
     };
     let [first, again, other] =
         ["a", "a", "b"].map(|station| transaction(&site.log_in_at(EntryPoint::Radius, packet(station))));
@@ -50,12 +52,13 @@ fn two_stations_with_the_same_packet_key_are_two_logins() {
 }
 
 #[test]
-fn the_phone_and_the_audit_log_say_where_a_login_comes_from() {
+fn push_prompt_and_audit_log_show_the_login_origin() {
     for entry in LOGINS {
         let mut site = site();
         site.add_phone("r1");
-        let verdict =
-            site.from("192.0.2.1").log_in_at(entry, at_station(request("hans", PIN), "203.0.113.66"));
+        let verdict = site
+            .from("192.0.2.1")
+            .log_in_at(entry, with_calling_station(request("hans", PIN), "203.0.113.66"));
         assert_eq!(
             site.prompt(verdict.challenges()).unwrap().1,
             "Login request\nhans\n(203.0.113.66 via 192.0.2.1)"
@@ -65,12 +68,12 @@ fn the_phone_and_the_audit_log_say_where_a_login_comes_from() {
 }
 
 #[test]
-fn a_confirmation_is_collected_by_its_own_caller_from_any_address() {
+fn original_caller_can_fetch_the_push_result_from_any_address() {
     let mut site = site();
     site.add_phone("r1");
-    let verdict = site.log_in_at(EntryPoint::Radius, at_station(request("hans", PIN), "home"));
+    let verdict = site.log_in_at(EntryPoint::Radius, with_calling_station(request("hans", PIN), "home"));
     assert!(site.tap(verdict.challenges()));
-    let collect = |station| at_station(answer("hans", "", &transaction(&verdict)), station);
+    let collect = |station| with_calling_station(answer("hans", "", &transaction(&verdict)), station);
     let mut other_client = collect("home");
     other_client.source.radius_client = Some("wlan".to_owned());
     for foreign in [collect("elsewhere"), collect(""), other_client] {
@@ -190,7 +193,9 @@ fn same_name_in_another_realm_cannot_authenticate_the_default_realm_user() {
         site.enroll("N1", "his-pin", "hans", "r2");
         site.policy(p("challenge_response=*"));
         let id = transaction(&site.log_in_at(entry, request("hans@r2", "his-pin")));
-        assert!(!site.log_in_at(entry, at_station(answer("hans", O[0], &id), "elsewhere")).accepted);
+        assert!(
+            !site.log_in_at(entry, with_calling_station(answer("hans", O[0], &id), "elsewhere")).accepted
+        );
         assert!(!site.from("198.51.100.7").log_in_at(entry, answer("hans", O[0], &id)).accepted, "{entry:?}");
         assert!(
             site.from("127.0.0.1").log_in_at(entry, answer("hans", O[0], &id)).accepted,

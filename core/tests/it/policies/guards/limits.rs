@@ -18,7 +18,7 @@ impl Site {
 }
 
 #[test]
-fn a_user_gets_ten_prompts_until_time_passes_or_the_helpdesk_resets_them() {
+fn push_quota_of_ten_resets_over_time_or_by_helpdesk() {
     let mut site = site();
     site.add_phone("r1");
     site.allow(RECOMMENDED_POLICY);
@@ -82,7 +82,7 @@ fn message_quota_spans_channels_and_excludes_failed_deliveries() {
 }
 
 #[test]
-fn notices_are_limited_too() {
+fn notifications_are_rate_limited() {
     let mut site = site();
     site.state.delete(Key::Token("H1".into()));
     site.allow("enrollTOTP, fresh_factor=0");
@@ -91,7 +91,7 @@ fn notices_are_limited_too() {
         let params = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
         site.run_action(&session, EnrollmentStep::Enroll(params)).unwrap();
     }
-    site.state.deliver_later();
+    site.state.deliver_unclaimed_messages();
     assert_eq!(site.state.messages.len(), 30);
 }
 

@@ -32,7 +32,7 @@ impl Site {
         pairing_url_of(&mut self.state, request)
     }
 
-    fn pairs(&mut self, token_type: &str, url: &str) -> bool {
+    fn try_pair(&mut self, token_type: &str, url: &str) -> bool {
         let response =
             if token_type == "qr" { PHONE.pair(url) } else { PushPhone([3; 32]).pair(url, "address") };
         self.state.run(&Pair { response: Some(response) }).is_ok()
@@ -41,7 +41,7 @@ impl Site {
     /// Gives hans the working token `Q1`, and returns its pairing URL.
     fn add_qr_phone(&mut self) -> String {
         let url = self.pairing_url(&device("qr", "Q1", "r1"));
-        assert!(self.pairs("qr", &url));
+        assert!(self.try_pair("qr", &url));
         let verdict = self.verdict("hans", PIN);
         let code = PHONE.read(&verdict.challenges()[0].message, 8).2;
         assert!(self.state.run(&answer("hans", &code, &transaction(&verdict))).unwrap().accepted);
@@ -50,14 +50,14 @@ impl Site {
 }
 
 #[test]
-fn the_serial_and_another_pairing_url_are_not_enough() {
+fn pairing_fails_with_another_tokens_url() {
     for token_type in ["qr", "push"] {
         let mut site = with_urls();
         let own = site.pairing_url(&device(token_type, "T1", "r1"));
         let other =
             site.pairing_url(&Init { user: UserParams::login("eva"), ..device(token_type, "T2", "") });
-        assert!(!site.pairs(token_type, &with_key_of(&own, &other)), "{token_type}");
-        assert!(site.pairs(token_type, &own));
+        assert!(!site.try_pair(token_type, &with_key_of(&own, &other)), "{token_type}");
+        assert!(site.try_pair(token_type, &own));
     }
 }
 
@@ -66,23 +66,23 @@ fn pairing_url_expires_after_an_hour_or_when_replaced() {
     for token_type in ["qr", "push"] {
         let mut site = with_urls();
         let [replaced, late] = [(); 2].map(|()| site.pairing_url(&device(token_type, "T1", "r1")));
-        assert!(!site.pairs(token_type, &replaced));
+        assert!(!site.try_pair(token_type, &replaced));
         site.wait(3601);
-        assert!(!site.pairs(token_type, &late));
+        assert!(!site.try_pair(token_type, &late));
         let fresh = site.pairing_url(&device(token_type, "T1", "r1"));
         site.wait(3600);
-        assert!(site.pairs(token_type, &fresh));
+        assert!(site.try_pair(token_type, &fresh));
     }
 }
 
 #[test]
-fn an_unpaired_token_with_a_shared_key_waits_for_a_new_enrollment() {
+fn unpaired_token_with_a_shared_key_requires_reenrollment() {
     let mut site = with_urls();
     site.state.set("policy_action_validation", "False");
     site.policy(p("partition=0").named("shared").scope("enrollment"));
     let url = site.add_qr_phone();
     site.state.run(&Unpair { selection: Selection::serial("Q1") }).unwrap();
-    assert!(!site.pairs("qr", &url));
+    assert!(!site.try_pair("qr", &url));
     site.add_qr_phone();
 }
 

@@ -29,7 +29,7 @@ fn reconnecting_client_does_not_lock_tokens() {
 }
 
 #[test]
-fn sent_codes_and_recovery_codes_are_recognized_too() {
+fn replayed_delivered_and_recovery_codes_are_not_failures() {
     for sent_by in ["sms", "email"] {
         let mut site = site();
         site.init(&device(sent_by, "S1", "r1")).unwrap();
@@ -46,7 +46,7 @@ fn sent_codes_and_recovery_codes_are_recognized_too() {
 }
 
 #[test]
-fn the_answer_to_a_challenge_can_be_repeated_without_a_failure() {
+fn replayed_challenge_response_is_not_a_failure() {
     let mut site = site();
     site.policy(p("challenge_response=*"));
     let sent = answer("hans", O[0], &transaction(&site.verdict("hans", PIN)));
@@ -55,7 +55,7 @@ fn the_answer_to_a_challenge_can_be_repeated_without_a_failure() {
 }
 
 #[test]
-fn old_otp_allows_no_pin_guesses_and_clears_no_failures() {
+fn replayed_otp_cannot_be_used_to_guess_pins_or_reset_failures() {
     let mut site = site();
     site.check("hans", &pin_and_otp(0), true).check("hans", &pin_and_otp(1), true);
     assert_eq!(site.check("hans", &format!("0000{}", O[1]), false).failures("H1"), 1, "a guess at the PIN");

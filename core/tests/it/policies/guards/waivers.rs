@@ -90,7 +90,7 @@ fn same_guid_with_another_login_is_the_same_user() {
 }
 
 #[test]
-fn res_conf_cannot_hide_a_token() {
+fn resolver_parameter_cannot_hide_a_token() {
     for (action, scope) in WAIVERS {
         for id in ["id-hans", "another-id"] {
             let mut site = site();
@@ -108,7 +108,7 @@ fn res_conf_cannot_hide_a_token() {
 }
 
 #[test]
-fn res_conf_cannot_make_a_user_unknown() {
+fn resolver_parameter_cannot_hide_a_user() {
     let mut site = site();
     site.state.set("PassOnUserNotFound", "True");
     let mut check = request("hans@r12", "anything");
@@ -128,7 +128,7 @@ fn autoenrollment_cannot_finish_once_a_token_exists_in_another_realm() {
 }
 
 #[test]
-fn the_portal_of_another_realm_asks_for_the_token_first() {
+fn portal_login_in_another_realm_still_requires_the_token() {
     for (realm, kind) in
         [("*", SessionKind::Portal), ("r12", SessionKind::Portal), ("*", SessionKind::Userservice)]
     {
@@ -205,7 +205,7 @@ fn userservice_needs_a_second_factor_for_changes_unless_that_is_turned_off() {
 }
 
 #[test]
-fn a_user_sees_the_name_of_the_resolver_and_not_its_file() {
+fn users_see_the_resolver_name_but_not_its_file_path() {
     let mut site = site();
     let (session, _) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
     assert_eq!(site.run_action(&session, ListTokens).unwrap()[0].row.resolver_id, "res1");

@@ -82,7 +82,7 @@ fn host_form(call: &Call, ctx: &AdminContext, problem: Option<&str>) -> Result<R
 fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u64) -> JoinStatus {
     let rights = Rights { members: true, maintenance: false };
     let joining: Option<JoiningNode> =
-        cluster_view.joining(call, ctx, rights).into_iter().find(|joining| joining.node == node);
+        cluster_view.joining_nodes(call, ctx, rights).into_iter().find(|joining| joining.node == node);
     match (joining, cluster_view.record.nodes.get(&node)) {
         (Some(joining), _) => JoinStatus::Joining(joining),
         (None, Some(NodeEntry::Member(_))) => {

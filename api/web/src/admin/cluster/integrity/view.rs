@@ -139,18 +139,18 @@ impl Load {
             section #load data-again=(PAGE) {
                 div.head { h2 { (language.say("Load", "Last")) } }
                 dl.facts {
-                    dt { (language.say("Logins", "Anmeldungen")) } dd { (self.logins(language)) }
+                    dt { (language.say("Logins", "Anmeldungen")) } dd { (self.login_rate_text(language)) }
                     dt { (language.say("Latency (p50)", "Latenz (p50)")) } dd { (time(self.p50)) }
                     dt { (language.say("Latency (p99)", "Latenz (p99)")) } dd { (time(self.p99)) }
                     dt { (language.say("Queued messages", "Wartende Nachrichten")) }
                     dd { @if self.queued_messages == 0 { (language.say("none", "keine")) } @else { (language.number(self.queued_messages)) } }
                 }
-                p.soft.small { (self.scope(language)) }
+                p.soft.small { (self.measurement_scope_text(language)) }
             }
         }
     }
 
-    fn logins(&self, language: Language) -> String {
+    fn login_rate_text(&self, language: Language) -> String {
         match self.per_minute {
             0 => language.say("less than 1 per minute", "weniger als eine pro Minute").to_owned(),
             few @ 1..=119 => say!(language, "{few} per minute", "{few} pro Minute"),
@@ -158,7 +158,7 @@ impl Load {
         }
     }
 
-    fn scope(&self, language: Language) -> String {
+    fn measurement_scope_text(&self, language: Language) -> String {
         let node = self.node;
         match self.window.map(|time| time.as_secs()) {
             None => say!(

@@ -73,7 +73,7 @@ impl ClusterKeysPage<'_> {
     }
 
     fn step(&self, language: Language) -> Markup {
-        let (tone, title, text) = self.instructions(language);
+        let (tone, title, text) = self.step_instructions(language);
         let command = match &self.next {
             RotationStep::Add => Some("tessera key add cluster.key".to_owned()),
             RotationStep::Remove(key) => Some(format!("tessera key remove cluster.key {key}")),
@@ -89,7 +89,7 @@ impl ClusterKeysPage<'_> {
         Note { tone, title: &title, text: &text, buttons }.banner()
     }
 
-    fn instructions(&self, language: Language) -> (Tone, String, String) {
+    fn step_instructions(&self, language: Language) -> (Tone, String, String) {
         let current = self.current;
         match &self.next {
             RotationStep::Add => (

@@ -105,11 +105,11 @@ impl ClusterView {
         Menu {
             make_leader: rights.members && is_staying && node.voter && node.is_live() && !is_leader,
             snapshot: rights.maintenance && node.reachable,
-            removal: (rights.members && is_staying).then(|| self.removal(node.id)),
+            removal: (rights.members && is_staying).then(|| self.removal_status(node.id)),
         }
     }
 
-    fn removal(&self, node: u64) -> Removal {
+    fn removal_status(&self, node: u64) -> Removal {
         if self.members.may_remove(node).is_ok() {
             return Removal::Possible;
         }
@@ -122,15 +122,15 @@ impl ClusterView {
         }
     }
 
-    pub(crate) fn joining(&self, call: &Call, ctx: &AdminContext, rights: Rights) -> Vec<JoiningNode> {
+    pub(crate) fn joining_nodes(&self, call: &Call, ctx: &AdminContext, rights: Rights) -> Vec<JoiningNode> {
         let stage = |(node, entry): (&u64, &NodeEntry)| {
-            let stage = self.stage(call, ctx, *node, entry)?;
+            let stage = self.join_stage(call, ctx, *node, entry)?;
             Some(JoiningNode { node: *node, stage, may_change: rights.members })
         };
         self.record.nodes.iter().filter_map(stage).collect()
     }
 
-    fn stage(&self, call: &Call, ctx: &AdminContext, node: u64, entry: &NodeEntry) -> Option<Stage> {
+    fn join_stage(&self, call: &Call, ctx: &AdminContext, node: u64, entry: &NodeEntry) -> Option<Stage> {
         match entry {
             NodeEntry::Expected => Some(Stage::Expected),
             NodeEntry::Invited(invitation) => {

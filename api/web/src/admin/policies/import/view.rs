@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::policy::PolicyWriters;
 
-use crate::admin::policies::dry_run::writers_note;
+use crate::admin::policies::dry_run::policy_editors_note;
 use crate::admin::policies::model::Policy;
 use crate::admin::policies::view::{ADDRESS, IMPORT};
 use crate::components::{Form, button, hidden};
@@ -79,7 +79,7 @@ impl Import<'_> {
                 "{0} neu · {1} geändert · {unchanged} unverändert", created.len(), changed.len())) }
             (list(language, language.say("New", "Neu"), created))
             (list(language, language.say("Changed", "Geändert"), changed))
-            @if let Some(writers) = writers.as_ref().filter(|writers| !writers.caller) { (writers_note(language, writers)) }
+            @if let Some(writers) = writers.as_ref().filter(|writers| !writers.caller) { (policy_editors_note(language, writers)) }
             div.buttons {
                 @if count > 0 && !writers.as_ref().is_some_and(PolicyWriters::is_empty) { (form.wrap("", &send)) }
                 (button("", IMPORT, None, language.say("Choose another file", "Andere Datei wählen")))

@@ -126,7 +126,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         is_reachable: unreachable.is_none(),
         problem: problem.or(unreachable.filter(|_| call.params.text("action").is_none())),
         may_change: ctx.may("system/write"),
-        targets: &targets(&ctx, &overview, view),
+        targets: &migration_targets(&ctx, &overview, view),
         dialog: call.params.text("ask").map(Dialog::parse).unwrap_or_default(),
         csrf: &ctx.csrf,
     };
@@ -135,7 +135,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
 }
 
 /// Returns the resolvers to which the administrator may move tokens.
-fn targets(ctx: &AdminContext, all: &ResolverOverview, view: &ResolverView) -> Vec<String> {
+fn migration_targets(ctx: &AdminContext, all: &ResolverOverview, view: &ResolverView) -> Vec<String> {
     match ctx.may("tools/migrate_resolver") {
         true => resolvers::handler::other_resolvers(all, &[view.name.as_str()]),
         false => Vec::new(),
@@ -214,7 +214,7 @@ impl EditPage {
                 Err(failure) => {
                     let refusal = refusal(failure)?;
                     placement.problem =
-                        realm_assignment::is_placement_error(&refusal).then(|| refusal.to_string());
+                        realm_assignment::is_name_or_realm_error(&refusal).then(|| refusal.to_string());
                     placement.problem.is_none().then(|| TestResult::from(&refusal))
                 }
             },

@@ -69,7 +69,8 @@ async fn handle_form(
         Some(Ok(result)) => Some(result),
         Some(Err(failure)) => {
             let refusal = refusal(failure)?;
-            placement.problem = realm_assignment::is_placement_error(&refusal).then(|| refusal.to_string());
+            placement.problem =
+                realm_assignment::is_name_or_realm_error(&refusal).then(|| refusal.to_string());
             Some(ImportPreview::Invalid(refusal.to_string()))
         }
     };

@@ -138,7 +138,7 @@ impl World {
     pub(super) fn with_random_source(&mut self, check: Check) -> Check {
         let client = self.pick(&["192.0.2.1", "192.0.2.1", "192.0.2.1", "198.51.100.7"]);
         self.site.from(client);
-        at_station(check, self.pick(&["", "", "", "laptop"]))
+        with_calling_station(check, self.pick(&["", "", "", "laptop"]))
     }
 
     pub(super) fn below(&mut self, bound: u32) -> u32 {
