@@ -26,10 +26,10 @@ fn mask_recursively(value: &mut Value, in_secret: bool) {
             }
         }
         Value::Array(elements) => {
-            elements.iter_mut().for_each(|element| mask_recursively(element, in_secret))
+            elements.iter_mut().for_each(|element| mask_recursively(element, in_secret));
         }
         Value::String(text) if in_secret || text.contains(PRIVATE_KEY_MARKER) => {
-            *text = SECRET_MASK.to_owned()
+            *text = SECRET_MASK.to_owned();
         }
         Value::Number(_) if in_secret => *value = Value::from(SECRET_MASK),
         Value::String(text) => {

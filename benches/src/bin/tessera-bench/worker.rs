@@ -145,7 +145,7 @@ impl Worker {
         }
         match count {
             StatsBucket::Good if measured => {
-                stats.record_expected_verdict(node, now.saturating_duration_since(since))
+                stats.record_expected_verdict(node, now.saturating_duration_since(since));
             }
             StatsBucket::Good if now > schedule.end => stats.late = stats.late.saturating_add(1),
             StatsBucket::Settled if measured => stats.settled = stats.settled.saturating_add(1),
