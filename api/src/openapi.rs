@@ -48,7 +48,7 @@ pub(crate) fn document(routes: &[RouteSpec]) -> Value {
                     "description": "Set by `/userservice/login`. Also pass its value as `session`." },
                 "key": { "type": "http", "scheme": "bearer", "description": "An API key (`/admins/keys/create`)." },
                 "csrf": { "type": "apiKey", "in": "header", "name": "X-CSRF-TOKEN",
-                    "description": "The value of the cookie `csrf_access_token`; not needed for GET." },
+                    "description": "The value of the `csrf_access_token` cookie; not needed for GET." },
             },
         },
     })
@@ -302,7 +302,7 @@ fn envelope(result: &Value, detail: Option<Value>) -> Value {
 }
 
 fn failure_schema() -> Value {
-    let cause = json!({ "type": "string", "description": "stable code, if a resolver failed" });
+    let cause = json!({ "type": "string", "description": "stable code for a resolver failure" });
     let error = json!({ "code": { "type": "integer" }, "message": { "type": "string" }, "cause": cause });
     let error = object(&error, &["cause"]);
     envelope(&object(&json!({ "status": { "const": false }, "error": error }), &[]), None)

@@ -1,4 +1,4 @@
-//! Joins the route tables, and adds health checks, metrics and the API description.
+//! Merges the route tables and adds health checks, metrics and the API description.
 
 use std::sync::Arc;
 

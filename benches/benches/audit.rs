@@ -5,7 +5,7 @@
     clippy::unwrap_used,
     clippy::print_stdout,
     clippy::indexing_slicing,
-    reason = "a benchmark prints its results and panics on any failure"
+    reason = "benchmarks print their results and panic on failure"
 )]
 
 use std::time::{Duration, Instant};
@@ -99,7 +99,7 @@ async fn main() {
     println!("{rows} rows written in {} s", start.elapsed().as_secs());
     let start = Instant::now();
     node.audit_log().await.unwrap().search(Query::default()).await.unwrap();
-    println!("first search after that: {} ms", start.elapsed().as_millis());
+    println!("first search after writing: {} ms", start.elapsed().as_millis());
     for (name, conditions, sort) in [
         ("newest page", Vec::new(), Column::Number),
         ("user", like_condition(Column::User, "user4711"), Column::Number),

@@ -2,7 +2,7 @@
 //! state with 100,000 tokens.
 //!
 //! `cargo bench -p tessera-benches --features criterion --bench hot_path`.
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a benchmark panics on any failure")]
+#![expect(clippy::unwrap_used, clippy::panic, reason = "benchmarks may panic on failure")]
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
@@ -123,10 +123,10 @@ fn secrets(c: &mut Criterion) {
     let ring = Keyring::new(KeyId(1), &[7; 32]);
     let sealed = ring.seal(Purpose::Seed, "B1", SEED.as_bytes(), [1; 12]).unwrap();
     let mut group = c.benchmark_group("secret");
-    group.bench_function("seal a seed", |b| {
+    group.bench_function("encrypt a seed", |b| {
         b.iter(|| ring.seal(Purpose::Seed, "B1", black_box(SEED.as_bytes()), [1; 12]).unwrap());
     });
-    group.bench_function("open a seed", |b| {
+    group.bench_function("decrypt a seed", |b| {
         b.iter(|| ring.open(Purpose::Seed, "B1", black_box(&sealed)).unwrap());
     });
     group.finish();
@@ -135,7 +135,7 @@ fn secrets(c: &mut Criterion) {
 fn decisions(c: &mut Criterion) {
     let mut bench = Bench::new();
     let configuration = Arc::new(Configuration::load(&bench.state));
-    let mut group = c.benchmark_group("decide one user with one token");
+    let mut group = c.benchmark_group("login decision: one user, one token");
     // 755224 is the OTP for counter 0 in RFC 4226 appendix D. 000000 matches none of the first ten counters.
     for (name, otp, accepted) in [("right OTP", "755224", true), ("wrong OTP", "000000", false)] {
         let request = login(77, otp);
@@ -144,7 +144,7 @@ fn decisions(c: &mut Criterion) {
     }
     group.finish();
     let mut next = 0;
-    c.bench_function("apply one login to 100,000 tokens", |b| {
+    c.bench_function("apply one login (100,000 tokens)", |b| {
         b.iter_batched(
             || {
                 next = (next + 1) % TOKENS;

@@ -1,7 +1,7 @@
-//! Measures all policy look-ups of one `/validate/check` with 1,000 policies. The budget is 20 microseconds.
+//! Measures all policy lookups for one `/validate/check` with 1,000 policies. The budget is 20 microseconds.
 //!
 //! Run `cargo bench -p tessera-benches --features criterion --bench policies`.
-#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a benchmark panics on any failure")]
+#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "benchmarks may panic on failure")]
 
 use std::hint::black_box;
 use std::net::{IpAddr, Ipv4Addr};
@@ -23,7 +23,7 @@ use tessera_core::user::{PolicyName, UserEntry};
 
 const POLICIES: usize = 1000;
 
-/// An empty directory. No policy in this benchmark needs a resolver look-up.
+/// An empty directory. No policy in this benchmark needs a resolver lookup.
 struct EmptyDirectory;
 
 impl Directory for EmptyDirectory {
@@ -80,7 +80,7 @@ fn per_regex(n: usize) -> (&'static str, String, String, String, String) {
     ("authentication", "otppin=1".to_owned(), user, "branch42".to_owned(), "*".to_owned())
 }
 
-/// Performs the policy look-ups of one login.
+/// Performs the policy lookups for one login.
 fn validate(set: &PolicySet, subject: &Subject<'_>) -> usize {
     let mut found = 0;
     for text in [&SETREALM, &FORWARD_SERVER, &TOKENTYPE, &SERIAL] {
@@ -109,12 +109,9 @@ fn policies(c: &mut Criterion) {
         client: Some(IpAddr::V4(Ipv4Addr::new(10, 2, 3, 4))),
         time: Some(WallTime::of(UnixMillis(1_795_293_000_000))),
     };
-    let mut group = c.benchmark_group("look-ups of one login, 1,000 policies");
-    let generators: [(&str, PolicyGenerator); 3] = [
-        ("ten for each realm", per_realm),
-        ("one for each user", per_user),
-        ("one expression each", per_regex),
-    ];
+    let mut group = c.benchmark_group("lookups for one login, 1,000 policies");
+    let generators: [(&str, PolicyGenerator); 3] =
+        [("ten per realm", per_realm), ("one per user", per_user), ("one expression each", per_regex)];
     for (name, generator) in generators {
         let set = build_policy_set(generator);
         group.bench_function(name, |b| b.iter(|| validate(black_box(&set), black_box(&subject))));

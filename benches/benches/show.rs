@@ -1,5 +1,5 @@
-//! Measures token list queries against 100,000 tokens, through the full web API of the leader of three
-//! durable in-process nodes.
+//! Measures token list queries over 100,000 tokens, using the leader's web API in a durable three-node cluster that
+//! runs in-process.
 //!
 //! Run `cargo bench -p tessera-benches --bench show`. Set `TESSERA_BENCH_TOKENS=1000000` for more tokens.
 //! Besides latency, the benchmark reports CPU time, which is more reliable on a busy machine.
@@ -7,7 +7,7 @@
     clippy::unwrap_used,
     clippy::print_stdout,
     clippy::indexing_slicing,
-    reason = "a benchmark prints its results and panics on any failure"
+    reason = "benchmarks print their results and panic on failure"
 )]
 
 #[path = "support/cluster.rs"]
@@ -50,7 +50,7 @@ const QUERIES: [(&str, &str); 6] = [
         "viewrealm=staff&filter=key&sortby=TokenSerialnumber&sortdir=desc&page=3&pagesize=50",
     ),
     ("by fail counter, text", "filter=key&sortby=FailCount&sortdir=desc&page=1&pagesize=50"),
-    ("by owner, active ones", "filter=/:active:/&sortby=Userid&page=100&pagesize=50"),
+    ("by owner, active only", "filter=/:active:/&sortby=Userid&page=100&pagesize=50"),
     ("one user's tokens", "user=user4711&realm=staff&page=1&pagesize=50"),
     ("everything, last page", "sortby=CreationDate&page=2000&pagesize=50"),
 ];

@@ -6,7 +6,7 @@
     clippy::unwrap_used,
     clippy::print_stdout,
     clippy::indexing_slicing,
-    reason = "a benchmark prints its results and panics on any failure"
+    reason = "benchmarks print their results and panic on failure"
 )]
 
 #[path = "support/cluster.rs"]
@@ -26,7 +26,7 @@ use tokio::task::JoinSet;
 
 /// Disables automatic snapshots, so that only the requested ones run.
 const NO_AUTOMATIC_SNAPSHOTS: &str = "snapshot_transactions = 100000000\nsnapshot_log_mib = 65536";
-/// The seed of RFC 4226 appendix D, and the OTPs of its first counters.
+/// The test seed from RFC 4226 appendix D, and its first few OTPs.
 const SEED: &str = "3132333435363738393031323334353637383930";
 const OTPS: [&str; 8] = ["755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583"];
 const ENROLLMENT_WORKERS: u64 = 192;

@@ -25,7 +25,7 @@ use crate::small_disk::SmallDisk;
 use crate::test_client::TestClient;
 use crate::wait;
 
-/// Timeout for asking a node for the current leader.
+/// Timeout for the status request that finds the current leader.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Look-ahead window of the tokens; wide enough for the OTPs used up by unanswered requests.
@@ -35,7 +35,7 @@ pub const COUNT_WINDOW: u64 = 50;
 pub struct Options {
     /// Initial lines of every node's fault file (`raft/src/fault_injection.rs`).
     pub faults: Vec<String>,
-    /// Puts the last node on a small disk, if the harness is allowed to mount one.
+    /// Puts the last node on a small disk, if the harness has permission to mount one.
     pub small_disk: bool,
     /// Keeps the default commit timeout of 5 s. Otherwise the maximum is used, so that a slow machine causes no 503s.
     pub default_commit_timeout: bool,

@@ -1,4 +1,4 @@
-//! Settings from the environment: the program under test, the seed, the length of the open-ended scenarios.
+//! Environment variables that set the binary under test, the seed and the duration of open-ended scenarios.
 
 use std::env;
 use std::path::PathBuf;
@@ -84,7 +84,7 @@ impl SeededRng {
 mod tests {
     use super::*;
 
-    /// The published first outputs of splitmix64 for the seed 1234567.
+    /// Checks the first outputs against the published splitmix64 test vectors for seed 1234567.
     #[test]
     fn rng_matches_splitmix64() {
         let mut rng = SeededRng::new(1_234_567);

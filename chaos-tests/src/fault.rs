@@ -26,11 +26,11 @@ pub const LOW_BANDWIDTH: u32 = 500_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// The leader is killed (SIGKILL) and started again.
+    /// The leader is killed (SIGKILL) and restarted.
     LeaderKilled,
-    /// A follower is killed and started again.
+    /// A follower is killed and restarted.
     FollowerKilled,
-    /// All nodes are killed at the same instant and started again.
+    /// All nodes are killed simultaneously and restarted.
     AllKilled,
     /// The leader is frozen (SIGSTOP) and resumed.
     LeaderFrozen,
@@ -38,7 +38,7 @@ pub enum Fault {
     FollowerFrozen,
     /// No node can talk to the leader.
     LeaderIsolated,
-    /// A minority without the leader is cut off from the rest.
+    /// A minority that excludes the leader is partitioned from the other nodes.
     MinorityCutOff,
     /// Traffic from the leader is dropped; traffic to it gets through.
     LeaderOutboundCut,
@@ -58,7 +58,7 @@ pub enum Fault {
     RollingRestart,
     /// All traffic between nodes is delayed.
     Delay,
-    /// Packets are lost and sent again.
+    /// Packets are lost and retransmitted.
     Loss,
     /// A node's clock jumps by seconds, hours or days, and is later corrected.
     ClockStep,
@@ -235,7 +235,7 @@ impl Roles {
         if rng.between(0, 1) == 0 { self.leader } else { self.follower }
     }
 
-    /// Splits the nodes into two groups: the largest possible minority, with `follower`, and the rest, with the leader.
+    /// Splits the nodes into the largest possible minority (including `follower`) and the rest (including the leader).
     fn split_minority_and_majority(&self) -> (Vec<u64>, Vec<u64>) {
         let size = self.others.len() / 2;
         let mut order = self.others.clone();

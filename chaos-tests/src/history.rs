@@ -45,7 +45,7 @@ impl Outcome {
         matches!(self, Self::Accepted | Self::Rejected)
     }
 
-    /// Returns true if the request may have been carried out without the client knowing.
+    /// Returns true if the request may have been processed without the client knowing.
     pub fn is_unknown(&self) -> bool {
         match self {
             Self::Unavailable | Self::Unanswered(_) | Self::Unexpected(_) => true,
@@ -78,7 +78,7 @@ impl Attempt {
         }
     }
 
-    /// Returns true if this attempt used up its OTP, or may have.
+    /// Returns true if this attempt consumed or may have consumed its OTP.
     pub fn may_have_been_accepted(&self) -> bool {
         self.counter().is_some() && (self.outcome == Outcome::Accepted || self.outcome.is_unknown())
     }
@@ -101,11 +101,11 @@ impl fmt::Display for Attempt {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Enrollment {
     pub serial: String,
-    /// True if the server confirmed it.
+    /// True if the server acknowledged the enrollment.
     pub acknowledged: bool,
 }
 
-/// One `/admin/show` request for one token, with its answer.
+/// An `/admin/show` request for a single token, and its response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenRead {
     pub serial: String,
@@ -140,7 +140,7 @@ pub struct Record {
     pub outages: Vec<Outage>,
     /// Gains and losses of quorum, in chronological order.
     pub quorum_changes: Vec<QuorumChange>,
-    /// How often each fault was injected.
+    /// Number of times each fault was injected.
     pub faults: BTreeMap<&'static str, usize>,
 }
 

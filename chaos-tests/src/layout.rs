@@ -121,7 +121,7 @@ impl Layout {
         Ok(())
     }
 
-    /// Returns the configuration that every node needs. `start` has the `[cluster]` lines for bootstrapping or joining.
+    /// Returns the configuration common to all nodes. `start` holds the `[cluster]` lines to bootstrap or join.
     pub fn base_configuration(&self, node_layout: &NodeLayout, start: &str) -> String {
         let NodeLayout { id, listening, advertised, http, .. } = node_layout;
         format!(
@@ -171,7 +171,7 @@ fn run(program: &Path, arguments: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Writes a file that only its owner may read, as the program requires for secrets.
+/// Writes a file with owner-only permissions, which `tessera` requires for secrets.
 fn write_private(path: &Path, content: &str) -> Result<()> {
     use std::io::Write as _;
     use std::os::unix::fs::OpenOptionsExt as _;

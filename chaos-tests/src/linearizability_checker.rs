@@ -28,7 +28,7 @@ pub trait Specification {
 pub struct Call<O> {
     pub operation: O,
     pub sent: Duration,
-    /// When the answer arrived; `None` if the outcome is unknown.
+    /// When the response arrived; `None` if the outcome is unknown.
     pub answered: Option<Duration>,
 }
 

@@ -1,4 +1,4 @@
-//! Clients that keep sending until they are told to stop.
+//! Load generation: clients that send requests continuously until stopped.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -60,7 +60,7 @@ pub async fn enroll_hotp(
 
 async fn enroll_with_retries(client: &TestClient, token: &Token) -> bool {
     for _ in 0..ENROLLMENT_ATTEMPTS {
-        // An unacknowledged enrollment may have been carried out.
+        // An unacknowledged enrollment may still have succeeded.
         if client.enroll(token).await || client.read_token(token).await {
             return true;
         }
@@ -76,7 +76,7 @@ pub async fn login_on_all(node_clients: &[TestClient], token: &Token, counter: u
 /// Makes `replay_otps` replay every OTP.
 pub const ALL: usize = usize::MAX;
 
-/// Sends the last OTPs of each token once more, to random nodes.
+/// Replays each token's most recent OTPs against random nodes.
 pub async fn replay_otps(
     node_clients: &[TestClient],
     tokens: &[Token],

@@ -33,7 +33,7 @@ const CHUNK_BYTES: usize = 64 * 1024;
 /// Maximum number of chunks in transit. Beyond this the sender blocks, as on a real link.
 const IN_FLIGHT_MAX: usize = 64;
 
-/// How long to wait when accepting a connection has failed.
+/// Delay before retrying a failed `accept`.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// TCP's minimum retransmission timeout (`TCP_RTO_MIN` on Linux).
@@ -42,7 +42,7 @@ const RETRANSMIT_DELAY: Duration = Duration::from_millis(200);
 /// The current state of a link, in one direction.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Link {
-    /// Nothing gets through.
+    /// Whether all traffic is blocked.
     pub cut: bool,
     /// Added latency.
     pub delay: Duration,
@@ -143,7 +143,7 @@ impl Network {
         }
     }
 
-    /// Breaks the connections that one node has made to another.
+    /// Resets all connections from one node to another.
     pub fn reset(&self, from: u64, to: u64) {
         self.state.send_modify(|state| {
             let number = state.resets.entry((from, to)).or_default();

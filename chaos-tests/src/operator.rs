@@ -15,7 +15,7 @@ use crate::wait;
 /// The output of `tessera cluster token --json` and `replace --json`.
 #[derive(Debug, Deserialize)]
 pub struct JoinToken {
-    /// Id of the new node.
+    /// ID of the new node.
     pub node: u64,
     pub token: String,
 }
@@ -123,7 +123,7 @@ pub async fn provision(cluster: &mut Cluster, id: u64, method: &JoinMethod<'_>) 
     Ok(config)
 }
 
-/// Like [`run_ok`], but repeats the command while it exits with status 3, "cluster unavailable".
+/// Like [`run_ok`], but retries the command as long as it exits with status 3, "cluster unavailable".
 pub async fn retry_while_unavailable(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<()> {
     let attempt = || async {
         run(cluster, nodes, arguments).await.ok().filter(|output| output.status.code() != Some(3))

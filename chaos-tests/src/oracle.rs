@@ -7,20 +7,20 @@ use sha1::Sha1;
 
 use crate::environment::SeededRng;
 
-/// Digits of every OTP used here.
+/// Number of digits in an OTP.
 pub const DIGITS: u32 = 6;
 
-/// Length of a TOTP time step in seconds, the default of RFC 6238 section 4.1 and of `/admin/init`.
+/// TOTP time step in seconds. This is the default in both RFC 6238 section 4.1 and `/admin/init`.
 pub const TIME_STEP: u64 = 30;
 
-/// Number of counters, or time steps around now, that are checked for repeated OTPs.
+/// Number of counters, or time steps around the current time, that are checked for repeated OTPs.
 const UNIQUE_OTP_RANGE: u64 = 200;
 
 /// Minimum number of counters between two identical OTPs. It exceeds both the HOTP look-ahead window
 /// (`COUNT_WINDOW`) and the twenty time steps searched for a TOTP.
 const REPEAT_DISTANCE: usize = 60;
 
-/// A wrong OTP must not match any counter within this distance of the expected one.
+/// A deliberately wrong OTP must differ from all valid OTPs within this many steps of the expected counter.
 const WRONG_OTP_DISTANCE: u64 = 2_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl Token {
         self.key.iter().map(|byte| format!("{byte:02x}")).collect()
     }
 
-    /// Returns the OTP of a counter, or of a time step.
+    /// Returns the OTP for a counter or time step.
     pub fn otp(&self, counter: u64) -> String {
         format!("{:0width$}", hotp(&self.key, counter), width = usize::try_from(DIGITS).unwrap_or(6))
     }
@@ -85,7 +85,7 @@ impl Token {
     }
 }
 
-/// Returns the number of the current time step by this machine's clock.
+/// Returns the current time step according to the local clock.
 pub fn time_step() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() / TIME_STEP
 }
@@ -106,7 +106,7 @@ fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
 
 /// Computes an HOTP value (RFC 4226 section 5.3).
 fn hotp(key: &[u8], counter: u64) -> u32 {
-    // HMAC takes keys of every length (RFC 2104 section 3), so this cannot fail.
+    // HMAC accepts keys of any length (RFC 2104 section 3), so this cannot fail.
     let Ok(mut mac) = Hmac::<Sha1>::new_from_slice(key) else { return 0 };
     mac.update(&counter.to_be_bytes());
     let digest = mac.finalize().into_bytes();

@@ -22,7 +22,7 @@ impl Signal {
     }
 }
 
-/// Sends a signal to processes in one call, so that they get it at the same instant.
+/// Signals several processes in a single call, so that they all receive the signal at once.
 pub fn signal(signal: Signal, pids: &[u32]) -> Result<()> {
     // Use the shell's built-in `kill`, because the standalone binary is not installed everywhere.
     let output = Command::new("bash")
@@ -37,7 +37,7 @@ pub fn signal(signal: Signal, pids: &[u32]) -> Result<()> {
     Ok(())
 }
 
-/// Returns false once a process has ended, even if its parent has not collected its exit status yet.
+/// Returns false once a process has exited, even if it has not been reaped yet.
 pub fn is_alive(pid: u32) -> bool {
     let Ok(stat) = fs::read_to_string(format!("/proc/{pid}/stat")) else { return false };
     // The process name may contain parentheses, so the state follows the last `)` (proc_pid_stat(5)).
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_killed_process_is_not_alive_before_it_is_waited_for() {
+    fn unreaped_process_counts_as_dead() {
         let mut child = Command::new("cat").stdin(std::process::Stdio::piped()).spawn().unwrap();
         assert!(is_alive(child.id()));
         signal(Signal::Terminate, &[child.id()]).unwrap();

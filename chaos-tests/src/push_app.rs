@@ -22,7 +22,7 @@ const PIN: &str = "1234";
 /// A placeholder callback URL. The simulated phone polls the nodes directly and never uses it.
 const URL: &str = "https://otp.example.com/ttype/push";
 
-/// One token on a phone.
+/// A simulated phone with one push token.
 #[derive(Clone, Debug)]
 pub struct Phone {
     pub serial: String,

@@ -48,7 +48,7 @@ impl ScenarioReport {
         self.lines.push((name.to_owned(), value.to_string()));
     }
 
-    /// Adds a line, or replaces the one of the same name.
+    /// Adds a line to the report, replacing any existing line with the same name.
     pub fn set(&mut self, name: &str, value: impl fmt::Display) {
         match self.lines.iter_mut().find(|(known, _)| known == name) {
             Some((_, old)) => *old = value.to_string(),
@@ -77,7 +77,7 @@ impl fmt::Display for ScenarioReport {
     }
 }
 
-/// Runs a scenario on a new cluster of `nodes`.
+/// Runs a scenario on a new cluster with the given number of nodes.
 pub async fn run<F>(name: &str, nodes: u16, body: F) -> Result<ScenarioReport>
 where
     F: AsyncFnOnce(&mut Cluster, &mut SeededRng, &mut ScenarioReport) -> Result<()>,
@@ -105,7 +105,7 @@ where
     }
 }
 
-/// Reports progress to anyone watching a long run.
+/// Prints progress during a long run.
 #[expect(clippy::print_stderr, reason = "progress output, captured by the test runner")]
 pub fn progress(cluster: &Cluster, description: &str) {
     eprintln!("{:>8} ms  {description}", cluster.history().now().as_millis());

@@ -26,7 +26,7 @@ pub struct SmallDisk {
 }
 
 impl SmallDisk {
-    /// Mounts an empty disk. Returns `None` if this process is not allowed to.
+    /// Mounts an empty disk. Returns `None` if this process lacks permission.
     pub fn mount(mount_point: &Path) -> Option<Self> {
         unmount_abandoned();
         let source = format!("{SOURCE_PREFIX}{}", std::process::id());

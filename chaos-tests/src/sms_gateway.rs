@@ -1,5 +1,4 @@
-//! An SMS gateway that never answers the first attempt to send a message, so that a node can be killed while it
-//! delivers one.
+//! A mock SMS gateway that hangs on the first attempt to send each message, so that a node can be killed mid-delivery.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -21,7 +21,7 @@ impl From<&TokenRow> for TokenCounters {
     }
 }
 
-/// A list of tokens by serial.
+/// Tokens, keyed by serial number.
 pub type Listing = BTreeMap<String, TokenCounters>;
 
 /// A client that records its requests. If given several nodes, it picks one for each request.
@@ -49,7 +49,7 @@ impl TestClient {
         &self.client
     }
 
-    /// Enrolls a token without a PIN. True if the server confirmed it.
+    /// Enrolls a token without a PIN. Returns true if the server acknowledged the enrollment.
     pub async fn enroll(&self, token: &Token) -> bool {
         let request = InitRequest {
             token_type: match token.kind {
@@ -115,7 +115,7 @@ impl TestClient {
         self.record(login, TokenKind::Hotp, sent, started, outcome)
     }
 
-    /// Adds an attempt that has just ended to the history and returns its outcome.
+    /// Records a completed attempt in the history and returns its outcome.
     fn record(
         &self,
         serial: &str,
@@ -142,7 +142,7 @@ impl TestClient {
         true
     }
 
-    /// Returns all tokens, as this node lists them.
+    /// Returns all tokens as reported by this node.
     pub async fn tokens(&self) -> Result<Listing> {
         let page = self
             .client

@@ -101,7 +101,7 @@ pub(crate) fn explain(error: &anyhow::Error) -> String {
     text
 }
 
-/// Returns true if no server could answer, as during an election or a restart, so that a retry may succeed.
+/// Returns true if the error is worth retrying because no server could respond, as during an election or restart.
 pub(crate) const fn is_transient(error: &ClientError) -> bool {
     matches!(
         error,

@@ -19,7 +19,7 @@ pub(crate) enum Format {
     Json,
 }
 
-/// How many characters of a hash or digest a table shows.
+/// Number of characters of a hash or digest to show in tables.
 pub(crate) const DIGEST_CHARS: usize = 16;
 
 /// The minimum terminal width, in columns, at which tables show all their columns.
@@ -55,7 +55,7 @@ pub(crate) fn raw(text: &[u8]) {
     let _ = std::io::stdout().lock().write_all(text);
 }
 
-/// Prints an error to standard error. Further lines are indented, so that none can be mistaken for another message.
+/// Prints an error to standard error. Continuation lines are indented so that they do not look like new messages.
 pub(crate) fn error(text: &str) {
     let lines: Vec<String> = text.trim_end().split('\n').map(|line| escaped(line.trim())).collect();
     let text = without_repeated_code(&lines.join("\n  "));

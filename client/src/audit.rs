@@ -13,7 +13,7 @@ use crate::transport::Request;
 pub struct AuditQuery {
     /// Columns (`user`, `serial`, `actionDetail` …) and the values they must match; `*` matches any text.
     pub filters: Vec<(String, String)>,
-    /// The column to sort by; the row number if absent.
+    /// The column to sort by; defaults to the row number.
     pub sort_by: Option<String>,
     /// Sort oldest first.
     pub ascending: bool,
@@ -74,7 +74,7 @@ pub struct AuditRecord {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AuditPage {
-    /// Number of matching rows on all pages.
+    /// Number of matching rows across all pages.
     pub total_records: u64,
     /// The rows on this page.
     pub page_records: Vec<AuditRecord>,

@@ -30,7 +30,7 @@ impl Download {
 }
 
 impl Client {
-    /// Downloads the whole state of the cluster from one node (`/cluster/backup`); needs an administrator session.
+    /// Downloads the entire cluster state from one node (`/cluster/backup`); needs an administrator session.
     ///
     /// # Errors
     /// Transport errors, a missing session, or rejection by the node.

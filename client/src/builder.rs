@@ -166,10 +166,10 @@ fn base_url(position: usize, text: &str) -> Result<String, ClientError> {
         return Err(invalid("the scheme must be http or https"));
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err(invalid("a URL must not contain a user name or password"));
+        return Err(invalid("the URL must not contain a user name or password"));
     }
     if url.query().is_some() || url.fragment().is_some() {
-        return Err(invalid("a base URL must not have a query or fragment"));
+        return Err(invalid("the URL must not contain a query or fragment"));
     }
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }

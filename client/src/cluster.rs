@@ -124,7 +124,7 @@ pub struct NodeStatus {
     pub extra: BTreeMap<String, serde_json::Value>,
 }
 
-/// The node id and single-use token with which a new node joins the cluster.
+/// The node id and single-use token that a new node uses to join the cluster.
 #[derive(Debug, Clone, Deserialize)]
 pub struct JoinToken {
     /// The id of the new node.
@@ -206,7 +206,7 @@ impl Client {
         Ok(transferred.milliseconds)
     }
 
-    /// Makes one or all members take a snapshot (`/cluster/snapshot`).
+    /// Triggers a snapshot on one or all members (`/cluster/snapshot`).
     ///
     /// # Errors
     /// Transport errors, or rejection by the server.

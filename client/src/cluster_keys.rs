@@ -75,7 +75,7 @@ impl Client {
     /// Reports which keys each node holds and what depends on them. Needs an administrator session.
     ///
     /// # Errors
-    /// Transport errors and missing session.
+    /// Transport errors or a missing session.
     pub async fn key_status(&self) -> Result<KeyStatus, ClientError> {
         self.get("/cluster/keys", &[]).await?.into_value()
     }

@@ -36,7 +36,7 @@ pub struct ComparedState {
 /// A position in the audit log's hash chain.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChainPlace {
-    /// Number of the row.
+    /// The row number.
     pub row: u64,
     /// The hash over all rows up to and including this one.
     pub hash: String,
@@ -45,7 +45,7 @@ pub struct ChainPlace {
 /// An audit log row that failed verification.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChainFault {
-    /// Number of the row.
+    /// The row number.
     pub row: u64,
     /// A description of the problem.
     pub text: String,

@@ -41,7 +41,7 @@ pub struct DiagnosedToken {
     /// The token's free-form description.
     #[serde(deserialize_with = "lenient::string")]
     pub description: String,
-    /// `ready`, or a code for the reason the token cannot be used.
+    /// `ready`, or a code that explains why the token cannot be used.
     #[serde(deserialize_with = "lenient::string")]
     pub reason: String,
     /// When the token unlocks automatically (ISO 8601, UTC), or empty.

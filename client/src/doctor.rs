@@ -42,7 +42,7 @@ pub struct Finding {
 /// The result of all checks.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DoctorReport {
-    /// Whether nothing serious was found.
+    /// True if there are no serious findings.
     pub ok: bool,
     /// All findings, serious ones first.
     pub findings: Vec<Finding>,

@@ -69,7 +69,7 @@ pub enum ClientError {
         /// The server's error message.
         message: String,
     },
-    /// The server reported failure without an error object.
+    /// The server reported a failure with no error details.
     #[error("request to {path} failed; the server gave no reason")]
     Refused {
         /// The request path.

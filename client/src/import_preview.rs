@@ -43,7 +43,7 @@ pub struct UsersPreview {
     /// The users, grouped by type of change.
     #[serde(flatten)]
     pub changes: ImportedUsers,
-    /// The first users as the server parsed them, for checking the column mapping.
+    /// The first few users as parsed by the server, for checking the column mapping.
     pub first: Vec<UserRow>,
 }
 

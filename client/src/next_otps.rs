@@ -20,7 +20,7 @@ pub struct DueOtp {
 }
 
 impl Client {
-    /// Returns a token's next OTPs (`/gettoken/getmultiotp`). A policy may limit their number.
+    /// Returns a token's next OTPs (`/gettoken/getmultiotp`). A policy may limit how many are returned.
     ///
     /// # Errors
     /// Transport and API errors; status 404 if `/gettoken` is disabled on the server.

@@ -40,18 +40,18 @@ pub struct Policy {
     pub active: bool,
 }
 
-/// Selects policies; empty strings do not filter.
+/// A policy filter. Empty fields match everything.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PolicyFilter {
     /// Names, separated by commas.
     pub name: String,
-    /// Keeps the policies in this scope.
+    /// Selects policies in this scope.
     pub scope: String,
-    /// Keeps the policies that set this action.
+    /// Selects policies that set this action.
     pub action: String,
-    /// Keeps the policies that best match this realm.
+    /// Selects the policies that best match this realm.
     pub realm: String,
-    /// Keeps the policies that apply to this user or to all users.
+    /// Selects policies that apply to this user or to all users.
     pub user: String,
     /// Includes inactive policies.
     pub inactive: bool,

@@ -69,7 +69,7 @@ pub struct RadiusClientChange {
 pub struct RadiusTrial {
     /// `Access-Accept`, `Access-Reject` or `Access-Challenge`.
     pub reply: String,
-    /// The response attributes, as name and value.
+    /// The response attributes, as name-value pairs.
     pub attributes: Vec<(String, String)>,
     /// The reason for the result, as recorded in the audit log.
     pub reason: String,

@@ -55,7 +55,7 @@ impl Client {
         self.post("/system/setDefaultRealm", &[("realm", name)]).await?.flag()
     }
 
-    /// Clears the default realm. Users must then be named with an explicit realm.
+    /// Clears the default realm. Requests must then specify the user's realm.
     pub async fn clear_default_realm(&self) -> Result<(), ClientError> {
         self.post("/system/setDefaultRealm", &[]).await.map(|_| ())
     }

@@ -22,7 +22,7 @@ pub(crate) struct RawReply {
 pub(crate) struct Reply {
     /// The request path, for error messages.
     path: String,
-    /// False only if the server reported failure without an error object.
+    /// False only if the server reported a failure with no error details.
     pub(crate) processed: bool,
     pub(crate) value: Value,
     pub(crate) detail: Option<Value>,
@@ -61,7 +61,7 @@ impl Reply {
     /// Parses the envelope.
     ///
     /// # Errors
-    /// The error the reply reports, or [`ClientError::BadReply`] if it is not an envelope.
+    /// The error in the reply, or [`ClientError::BadReply`] if it is not an envelope.
     pub(crate) fn parse(path: &str, raw: &RawReply) -> Result<Self, ClientError> {
         check_status(raw)?;
         let envelope: Envelope = serde_json::from_slice(&raw.body)
@@ -80,7 +80,7 @@ impl Reply {
         })
     }
 
-    /// Fails if the server reported failure without an error object.
+    /// Fails if the server reported a failure with no error details.
     pub(crate) fn ensure_ok(self) -> Result<Self, ClientError> {
         if self.processed { Ok(self) } else { Err(ClientError::Refused { path: self.path }) }
     }

@@ -19,7 +19,7 @@ pub struct Resolver {
     /// `passwdresolver`, `ldapresolver`, `sqlresolver`.
     #[serde(rename = "type", deserialize_with = "lenient::string")]
     pub kind: String,
-    /// The full specification by which realms refer to the resolver.
+    /// The full specification that realms use to refer to the resolver.
     #[serde(deserialize_with = "lenient::string")]
     pub spec: String,
     /// True if the resolver belongs to the administrators' realm.
@@ -40,10 +40,10 @@ pub struct ResolverDetail {
     /// The resolver's unique name.
     #[serde(rename = "resolver", deserialize_with = "lenient::string")]
     pub name: String,
-    /// Kind, as in [`Resolver::kind`].
+    /// The resolver type, as in [`Resolver::kind`].
     #[serde(rename = "type", deserialize_with = "lenient::string")]
     pub kind: String,
-    /// The full specification by which realms refer to the resolver.
+    /// The full specification that realms use to refer to the resolver.
     #[serde(deserialize_with = "lenient::string")]
     pub spec: String,
     /// Parameters by name.
@@ -123,7 +123,7 @@ impl Client {
         Ok(self.test_resolver_with_cause(name).await?.0)
     }
 
-    /// Like [`Self::test_resolver`], but also returns the code for the cause of a failure, such as
+    /// Like [`Self::test_resolver`], but also returns a failure cause code, such as
     /// `connection_refused`. LinOTP and older Tessera servers send none.
     pub async fn test_resolver_with_cause(
         &self,

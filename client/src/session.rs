@@ -11,8 +11,7 @@ const CSRF_COOKIE: &str = "csrf_access_token";
 
 /// The credentials of a logged-in administrator.
 ///
-/// It can be serialised to a file between two runs of a program; make that file readable by its owner only. `Debug` shows
-/// no credentials.
+/// It can be saved to a file between runs; make that file readable only by its owner. `Debug` omits the credentials.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Session {
     /// The administrator's login name.

@@ -16,7 +16,7 @@ use crate::error::ClientError;
 /// `ca_pem` replaces the public root CAs; `insecure` disables certificate verification.
 ///
 /// # Errors
-/// [`ClientError::InvalidCaCertificate`] and errors of the TLS library.
+/// [`ClientError::InvalidCaCertificate`] and TLS library errors.
 pub fn tls_config(ca_pem: Option<&[u8]>, insecure: bool) -> Result<ClientConfig, ClientError> {
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))

@@ -108,7 +108,7 @@ pub struct InitResult {
     pub enrollment_url: Option<Secret>,
     /// The `lseqr://pair/` URL of QR and push tokens.
     pub pairing_url: Option<Secret>,
-    /// The whole `detail` of the reply.
+    /// The reply's complete `detail` object.
     pub detail: Map<String, Value>,
 }
 
@@ -138,7 +138,7 @@ impl InitResult {
     }
 }
 
-/// The replacement of a lost token. `Debug` does not show the password.
+/// The replacement for a lost token. `Debug` does not show the password.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct LostToken {

@@ -21,7 +21,7 @@ pub enum ImportLine {
         /// Rows that could not be parsed.
         failed: Vec<ImportRow>,
     },
-    /// The first tokens as the server parsed them. Sent only in a dry run.
+    /// The first few tokens as parsed by the server. Sent only in a dry run.
     First(Vec<PreviewedToken>),
     /// The results for a batch of tokens.
     Rows(Vec<ImportRow>),
@@ -44,7 +44,7 @@ pub struct ImportRow {
     /// The serial; empty if the row is not a token.
     #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
-    /// `created`, `replaced`, `unchanged` or `failed`; empty if the row was not tried.
+    /// `created`, `replaced`, `unchanged` or `failed`; empty if the row was not processed.
     #[serde(deserialize_with = "lenient::string")]
     pub outcome: String,
     /// Why the row failed or was skipped.
@@ -90,10 +90,7 @@ impl ImportLine {
                 Self::Done { error: Some(error) }
             }
             RawLine { .. } => {
-                return Err(ClientError::bad_reply(
-                    path,
-                    "the import report contains an unknown type of line",
-                ));
+                return Err(ClientError::bad_reply(path, "the import report contains an unknown line type"));
             }
         };
         Ok((line, None))

@@ -44,7 +44,7 @@ pub struct TokenPage {
     pub page: i64,
     /// Tokens per page.
     pub page_size: i64,
-    /// Number of tokens on all pages.
+    /// Number of tokens across all pages.
     pub tokens: i64,
 }
 
@@ -64,7 +64,7 @@ pub struct TokenRow {
     /// The token's free-form description.
     #[serde(rename = "LinOtp.TokenDesc", deserialize_with = "lenient::string")]
     pub description: String,
-    /// Additional data of the token: JSON text, or an object if requested.
+    /// Additional token data: JSON text, or an object if requested.
     #[serde(rename = "LinOtp.TokenInfo")]
     pub info: Value,
     /// The id that the owner's resolver reports for itself. Its format depends on the resolver type.
@@ -85,7 +85,7 @@ pub struct TokenRow {
     /// Current number of failed attempts.
     #[serde(rename = "LinOtp.FailCount", deserialize_with = "lenient::integer")]
     pub fail_count: i64,
-    /// The next counter that is accepted.
+    /// The next expected counter value.
     #[serde(rename = "LinOtp.Count", deserialize_with = "lenient::integer")]
     pub next_counter: i64,
     /// Look-ahead window.
@@ -106,7 +106,7 @@ pub struct TokenRow {
     /// Time of the last login that matched this token as an RFC 1123 date, or empty.
     #[serde(rename = "LinOtp.LastAuthMatch", deserialize_with = "lenient::string")]
     pub last_match_at: String,
-    /// Realms of the token.
+    /// The token's realms.
     #[serde(rename = "LinOtp.RealmNames", deserialize_with = "lenient::strings")]
     pub realms: Vec<String>,
     /// Login name of the owner, empty if unassigned.
@@ -171,7 +171,7 @@ impl Client {
     /// default realm who has tokens in this one.
     ///
     /// # Errors
-    /// Transport and API errors; also for a page past the last one.
+    /// Transport and API errors, including when the page is out of range.
     pub async fn show_tokens(&self, request: &ShowRequest) -> Result<TokenPage, ClientError> {
         let Some(realms) = request.realm_for_owner() else {
             return self.fetch_token_page(request, request.realm_as_filter()).await;

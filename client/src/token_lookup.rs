@@ -28,7 +28,7 @@ pub struct OtpOwner {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct OtpMoment {
-    /// The number of the time step.
+    /// The time step counter.
     #[serde(deserialize_with = "lenient::integer")]
     pub counter: i64,
     /// Start of the time step (ISO 8601, UTC).

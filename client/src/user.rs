@@ -10,7 +10,7 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::transport::{Payload, Request};
 
-/// A user as named in a request.
+/// Identifies a user in a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct UserRef {
     /// Login name. Append `@realm` if `realm` is absent and the user is not in the default realm.
@@ -120,7 +120,7 @@ pub struct ImportedUsers {
 }
 
 impl Client {
-    /// Replaces the users of a managed resolver with those of a file (`/tools/import_users`).
+    /// Replaces the users of a managed resolver with those in a file (`/tools/import_users`).
     ///
     /// # Errors
     /// Transport and API errors. A failed import changes nothing.

@@ -17,9 +17,9 @@ use crate::transport::{Access, Parameters, Payload, Request};
 pub struct CheckRequest {
     /// Login name, possibly with `@realm`.
     pub user: Option<String>,
-    /// Realm of the user.
+    /// The user's realm.
     pub realm: Option<String>,
-    /// Resolver of the user (`resConf`).
+    /// The user's resolver (`resConf`).
     pub resolver: Option<String>,
     /// Check only this token.
     pub serial: Option<String>,
@@ -88,7 +88,7 @@ impl fmt::Debug for CheckRequest {
 pub enum Verdict {
     /// Authentication succeeded.
     Accepted {
-        /// `detail` of the reply, if there is one.
+        /// The reply's `detail` object, if any.
         detail: Option<Value>,
     },
     /// Authentication failed.
@@ -98,7 +98,7 @@ pub enum Verdict {
     },
     /// The server issued a challenge that the user must answer.
     Challenge(Challenge),
-    /// The server could not process the check: it reported failure without an error, or replied `:-/`.
+    /// The server could not process the check: it reported a failure with no error details, or replied `:-/`.
     Failed,
 }
 
@@ -113,7 +113,7 @@ impl Verdict {
 /// for each.
 #[derive(Debug, Clone, PartialEq, Default, Deserialize)]
 pub struct Challenge {
-    /// The transaction id to answer with.
+    /// The transaction id to send with the response.
     #[serde(rename = "transactionid", default, deserialize_with = "lenient::string")]
     pub transaction_id: String,
     /// Prompt for the user.
@@ -128,7 +128,7 @@ pub struct Challenge {
     /// Description of the challenged token.
     #[serde(rename = "linotp_tokendescription", default, deserialize_with = "lenient::string")]
     pub description: String,
-    /// The challenges of the individual tokens by serial, if several were triggered.
+    /// Per-token challenges, keyed by serial, if several were triggered.
     #[serde(rename = "challenges", default)]
     pub tokens: BTreeMap<String, Challenge>,
     /// Fields specific to the token type (`signrequest`, `ocraurl`, ...).
@@ -167,7 +167,7 @@ impl TransactionStatus {
 }
 
 impl Client {
-    /// Checks PIN and OTP of a user (`/validate/check`).
+    /// Checks a user's PIN and OTP (`/validate/check`).
     ///
     /// # Errors
     /// Transport errors. If [`ClientError::outcome_is_unknown`] is true, treat the OTP as used.
@@ -191,7 +191,7 @@ impl Client {
         self.check_at("/validate/check_t", request).await
     }
 
-    /// Checks PIN and OTP using the plain-text endpoint (`/validate/simplecheck`).
+    /// Checks a PIN and OTP using the plain-text endpoint (`/validate/simplecheck`).
     ///
     /// # Errors
     /// Same as [`Client::check`].
@@ -207,7 +207,7 @@ impl Client {
     /// Returns a transaction's challenges by id (`/validate/check_status`); empty if the server reports none.
     ///
     /// # Errors
-    /// Transport errors and unreadable replies.
+    /// Transport errors and malformed replies.
     pub async fn check_status(
         &self,
         transaction_id: &str,
@@ -226,7 +226,7 @@ impl Client {
     /// the challenge, with the transaction id added.
     ///
     /// # Errors
-    /// Transport errors and unreadable replies.
+    /// Transport errors and malformed replies.
     pub async fn check_status_of(
         &self,
         request: &CheckRequest,

@@ -1,4 +1,4 @@
-//! Passwords of local administrators: argon2id in PHC form.
+//! Password hashing for local administrators (argon2id, PHC string format).
 
 use argon2::Argon2;
 use argon2::password_hash::phc::PasswordHash;

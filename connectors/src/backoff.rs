@@ -13,7 +13,7 @@ use tessera_core::time::UnixMillis;
 /// Tracks failures of external servers by address.
 #[derive(Debug)]
 pub(crate) struct Backoff {
-    /// Time is measured from here, so changes of the system clock do not matter.
+    /// The reference point for elapsed time, which is unaffected by system clock changes.
     started: Instant,
     state: Mutex<Rule>,
 }

@@ -330,7 +330,7 @@ impl Connectors {
         })
     }
 
-    /// Computes password hashes outside the runtime's threads, a few at a time.
+    /// Computes password hashes off the async worker threads, a few at a time.
     async fn run_hashing<T, F>(&self, work: F) -> Result<T, ConnectorError>
     where
         T: Send + 'static,

@@ -23,7 +23,7 @@ mod subscription_signature;
 mod upstream_health;
 #[cfg(test)]
 #[path = "../tests/it"]
-#[allow(dead_code, clippy::wildcard_enum_match_arm, reason = "the integration tests use the rest of it")]
+#[allow(dead_code, clippy::wildcard_enum_match_arm, reason = "shared with the integration tests")]
 mod test_servers {
     pub(crate) mod clock;
     pub(crate) mod gateway;

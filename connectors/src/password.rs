@@ -63,7 +63,7 @@ pub enum UnusableHash {
     /// The prefix is known, but the rest is malformed.
     #[error("malformed password hash")]
     Malformed,
-    /// The hash asks for more than [`ROUNDS_MAX`] rounds.
+    /// The hash specifies more than [`ROUNDS_MAX`] rounds.
     #[error("password hash has too many rounds")]
     TooManyRounds,
 }
@@ -72,7 +72,7 @@ pub enum UnusableHash {
 ///
 /// An empty hash matches nothing, and neither does a password that is longer than [`PASSWORD_BYTES_MAX`] or that
 /// contains a NUL byte (`crypt(3)` takes C strings, so it would be cut off there). May take up to about a second
-/// of processor time; call it outside the threads of an async runtime.
+/// of CPU time, so do not call it on an async worker thread.
 #[must_use]
 pub fn check_password(stored: &str, submitted: &[u8]) -> PasswordVerdict {
     match stored {
@@ -182,7 +182,7 @@ fn parse_rounds(text: &str) -> Result<u32, UnusableHash> {
     }
 }
 
-/// Splits `salt$checksum` and checks that both are made of the `crypt(3)` alphabet and of proper length.
+/// Splits `salt$checksum` and checks that both use the `crypt(3)` alphabet and have a valid length.
 fn split_salt(text: &str, salt_max: usize, checksum_length: usize) -> Result<(&str, &str), UnusableHash> {
     let (salt, checksum) = text.split_once('$').ok_or(UnusableHash::Malformed)?;
     let well_formed = salt.len() <= salt_max
@@ -236,7 +236,7 @@ mod tests {
         assert_matches_only("QxWDF46PFmEvU", "été");
     }
 
-    /// Vector from glibc's `crypt(3)`: the scheme looks at eight characters only.
+    /// Vector from glibc's `crypt(3)`: the scheme uses only the first eight characters.
     #[test]
     fn des_crypt_ignores_everything_after_eight_characters() {
         check("abBUNZY4cR2mg", "aaaaaaaa", PasswordVerdict::Match);

@@ -78,7 +78,7 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         self.find_by_uid(uid)
     }
 
-    /// Compares a submitted password with that of the user `uid`; an unknown user is a mismatch.
+    /// Verifies the password of user `uid`. An unknown user counts as a mismatch.
     fn check_password<'a>(
         &'a self,
         uid: &'a UserId,

@@ -7,7 +7,7 @@ use x509_parser::prelude::FromDer as _;
 use x509_parser::x509::SubjectPublicKeyInfo;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("no RSA public key in PEM format found (-----BEGIN PUBLIC KEY-----)")]
+#[error("no PEM-encoded RSA public key found (-----BEGIN PUBLIC KEY-----)")]
 pub(crate) struct NoPublicKey;
 
 /// Returns true if the signature is valid for any of the keys.
@@ -46,7 +46,7 @@ mod tests {
     xe3jZCj87sCWmqh2qkPSXHR3whRE0CLuAmF5bmo12YkSvsPeqFlzOosDbo0+rVNk\n\
     hwIDAQAB\n\
     -----END PUBLIC KEY-----";
-    /// `printf 'comment=a\\nissuer=b\\n' | openssl dgst -sha256 -sign`, in hexadecimal digits.
+    /// `printf 'comment=a\\nissuer=b\\n' | openssl dgst -sha256 -sign`, in hex.
     const SIGNATURE: &str = "\
     702563434a3398487988c1099794472a5dc19a9f465b57883653fb66579e67534dcaea914a5f59d715c169a900bebfed1603\
     f6cc3bfcfc39565b47329b222bc0ef641c94defc54afa58491b6142de5b26c6bb336c1396c72699090f12c7d18f0f0c26b24\

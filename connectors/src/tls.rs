@@ -126,7 +126,7 @@ enum CertificateCheck {
     ForAddress(ServerName<'static>, Arc<WebPkiServerVerifier>),
 }
 
-/// Replaces the check of the certificate. Handshake signatures are verified as usual.
+/// Overrides certificate verification. Handshake signatures are verified as usual.
 #[derive(Debug)]
 struct CustomVerifier(Arc<CryptoProvider>, CertificateCheck);
 

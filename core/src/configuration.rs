@@ -1,4 +1,4 @@
-//! The configuration compiled from its records, which every decision consults.
+//! The compiled configuration that every decision uses.
 //!
 //! It is loaded once per change, not per request: a node keeps the compiled form and reloads it when the revision of
 //! [`IndexKey::Configuration`] differs.

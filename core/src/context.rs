@@ -1,4 +1,4 @@
-//! The context in which requests are decided.
+//! The per-request context for making a decision.
 
 use crate::audit::reason::FailureReason;
 use crate::audit::{AuditRowV1, HistoryRow};
@@ -258,10 +258,10 @@ macro_rules! answers {
 answers! {
     user: User(Option<Arc<UserEntry>>) = "a user";
     users: Users(Vec<Arc<UserEntry>>) = "a list of users";
-    verdict: Verdict(bool) = "yes or no";
+    verdict: Verdict(bool) = "a boolean";
     hash: Hash(SecretText) = "a hash";
     signing_key: SigningKey(SecretText) = "a key";
-    remote: Remote(RemoteReply) = "the reply of a server";
+    remote: Remote(RemoteReply) = "a server reply";
     provider_tested: ProviderTested(ProviderTest) = "a provider test result";
 }
 

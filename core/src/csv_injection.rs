@@ -1,7 +1,7 @@
 //! Protection against CSV formula injection. Exports contain untrusted strings, such as unknown logins in the audit
 //! log, which a spreadsheet could evaluate as formulas.
 
-/// Characters that start a formula. East Asian editions also accept the full-width forms.
+/// Characters that start a formula. East Asian spreadsheet versions also accept the full-width forms.
 const FORMULA_PREFIXES: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 /// Characters that may start a new cell even inside quotes. In decimal-comma locales, spreadsheets split at semicolons
 /// and ignore quotes in the middle of a cell.

@@ -81,7 +81,7 @@ pub fn take_reply<R>(result: Result<(), Refusal>, slot: Option<R>) -> Result<Res
     }
 }
 
-/// Decides a request on a pinned state. `configuration` must have been loaded from that state.
+/// Evaluates a request against a pinned state. `configuration` must have been loaded from that state.
 pub fn decide<R: Request>(
     state: &dyn StateRead,
     configuration: Arc<Configuration>,

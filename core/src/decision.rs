@@ -15,7 +15,7 @@ pub enum Step<R> {
     /// Ask these questions concurrently, then decide again with the answers. Never empty.
     Ask(Vec<Question>),
     Done(Decision<R>),
-    /// An invariant is broken, such as a secret that fails to decrypt. The request must not be answered.
+    /// An invariant was violated, for example a secret failed to decrypt. The request must not be answered.
     Defect(Defect),
 }
 
@@ -58,7 +58,7 @@ pub enum Stop {
     Ask(Question),
     /// The request is refused. Its writes are discarded and the refusal is audited.
     Refuse(Refusal),
-    /// An invariant is broken.
+    /// An invariant was violated.
     Defect(Defect),
 }
 
@@ -168,7 +168,7 @@ pub enum Refusal {
     #[error("{0}")]
     RealmFull(String),
     /// The limit on prompts or messages for this user has been reached.
-    #[error("too many {0} were sent to this user, try again later")]
+    #[error("too many {0} were sent to this user; try again later")]
     SentTooOften(&'static str),
     /// The session is missing or does not permit this action.
     #[error("No valid session")]
@@ -179,7 +179,7 @@ pub enum Refusal {
     StaleFactor,
     #[error("Error: {0}")]
     InvalidPin(String),
-    #[error("'{0}' is not a policy name: only letters, digits and '_' are allowed")]
+    #[error("'{0}' is not a valid policy name: only letters, digits and '_' are allowed")]
     PolicyName(String),
 }
 

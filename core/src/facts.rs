@@ -44,7 +44,7 @@ pub struct Caller {
     pub server: String,
     /// The request's label in the audit log, usually its URL path. Decision logic must not depend on it.
     pub action: String,
-    /// The administrator, on calls that need one.
+    /// The authenticated administrator, if the call requires one.
     pub administrator: Option<Administrator>,
     /// The administrator's session; `None` for API keys.
     pub session: Option<AdminSession>,
@@ -175,7 +175,7 @@ pub enum Question {
         otp: SecretText,
     },
     ForwardLogin {
-        /// The servers; the next one is asked only if the previous one cannot be reached.
+        /// The servers to try, in order. Each is used only if the previous one is unreachable.
         servers: Vec<RemoteServer>,
         login: ForwardedLogin,
     },
@@ -207,7 +207,7 @@ pub enum Question {
     },
 }
 
-/// A page of the token list that still lacks the owners' names.
+/// A page of the token list whose owner names have not been resolved yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SerialPage {
     pub serials: Vec<Serial>,
@@ -215,7 +215,7 @@ pub struct SerialPage {
     pub number: u64,
     pub size: u64,
     pub pages: u64,
-    /// Number of tokens on all pages.
+    /// Total number of tokens across all pages.
     pub tokens: u64,
     /// Token counts by state, if requested.
     pub groups: [u64; 6],
@@ -230,7 +230,7 @@ pub enum RemoteServer {
         verify_tls: bool,
     },
     Radius {
-        /// Name or address; an IPv6 address without brackets.
+        /// Host name or IP address. IPv6 addresses are written without brackets.
         host: String,
         port: u16,
         secret: SecretText,
@@ -355,7 +355,7 @@ impl Random {
         }
     }
 
-    /// Returns a uniform number below `bound` (0 if `bound` is 0), without modulo bias.
+    /// Returns a uniformly distributed number below `bound` (0 if `bound` is 0), without modulo bias.
     pub fn below(&mut self, bound: u32) -> u32 {
         let Some(limit) = (u32::MAX - u32::MAX.checked_rem(bound).unwrap_or(0)).checked_sub(1) else {
             return 0;

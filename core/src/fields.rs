@@ -29,7 +29,7 @@ pub enum FieldType {
 pub enum Presence {
     Required,
     MayBeEmpty,
-    /// The field may be omitted and then has this default, which may be empty.
+    /// The field is optional and falls back to this default, which may be empty.
     Optional(&'static str),
 }
 
@@ -52,7 +52,7 @@ pub struct Field {
     /// The parameter name. Nested provider settings use dot notation.
     pub key: &'static str,
     pub value_type: FieldType,
-    /// Whether the field must be given, and its default.
+    /// Whether the field is required, and its default if not.
     pub presence: Presence,
     /// The field's role, if other resolver or provider types have an equivalent field.
     pub role: Option<Role>,

@@ -16,7 +16,7 @@ const END_SIGNATURE: &str = "-----END LICENSE SIGNATURE-----";
 
 const ENTRIES_MIN: usize = 10;
 
-/// Number of tokens or users tolerated above the licensed volume.
+/// How many tokens or users are allowed beyond the licensed limit.
 const VOLUME_TOLERANCE: u64 = 2;
 
 const SECONDS_PER_DAY: u64 = 86_400;
@@ -48,7 +48,7 @@ pub enum LicenseError {
 /// The quantity that a subscription covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Volume {
-    /// Active tokens, except those that forward to another one.
+    /// The number of active tokens, excluding forward tokens.
     Tokens(u64),
     /// Users with an active token.
     Users(u64),
@@ -100,7 +100,7 @@ impl License {
         day.checked_mul(SECONDS_PER_DAY).map(UnixMillis::from_seconds)
     }
 
-    /// Returns why the subscription is invalid, if it is. A relative expiry counts from `installed`.
+    /// Returns the reason if the subscription is invalid. A relative expiry counts from `installed`.
     #[must_use]
     pub fn problem(&self, state: &dyn StateRead, now: UnixMillis, installed: UnixMillis) -> Option<String> {
         match self.expiry().map(|text| last_day(text, installed)) {

@@ -20,7 +20,7 @@ pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
 /// There are more users than a managed resolver can hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the users need {0} bytes, but a managed resolver holds at most {STORED_BYTES_MAX}: use a database instead"
+    "the users take up {0} bytes, but a managed resolver holds at most {STORED_BYTES_MAX}: use a database instead"
 )]
 pub struct TooManyUsers(pub usize);
 
@@ -98,7 +98,7 @@ pub enum UserFileFormat {
         delimiter: Option<char>,
         /// The quote character. Inside a quoted field, it is escaped by doubling it.
         quote: char,
-        /// Whether the first line names the columns.
+        /// Whether the first line is a header row.
         skip_header: bool,
         /// The 0-based column of each field. If `None`, the header row or the default order is used.
         columns: Option<BTreeMap<String, usize>>,
@@ -173,7 +173,7 @@ pub enum FileError {
         /// `userid` or `username`.
         field: &'static str,
     },
-    #[error("line {line}: there is a control character in the {field}")]
+    #[error("line {line}: the {field} contains a control character")]
     Control {
         line: usize,
         /// `userid` or `username`.
@@ -402,7 +402,7 @@ pub struct UserDiff {
 }
 
 impl UserDiff {
-    /// Compares the users of a file with the existing ones.
+    /// Compares the users in a file with the existing users.
     #[must_use]
     pub fn between(stored: &[ManagedUser], imported: &[ManagedUser]) -> Self {
         let mut left: BTreeMap<&str, &ManagedUser> =

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use self::template::Content;
 use crate::user::{ProviderName, TransactionId};
 
-/// The configured providers of one channel.
+/// The providers configured for a channel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Providers {
     pub names: BTreeSet<ProviderName>,
@@ -41,7 +41,7 @@ pub struct OutgoingMessage {
     /// The challenge's ID, or a separate ID for messages without a challenge.
     pub id: TransactionId,
     pub channel: Channel,
-    /// The providers that may be tried, in this order.
+    /// The providers to try, in order.
     pub providers: Vec<ProviderRef>,
     pub content: Content,
 }

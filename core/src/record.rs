@@ -46,7 +46,7 @@ pub use token_view::{NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageR
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Key {
-    /// A token's definition, which changes only through administration.
+    /// A token's definition, which only management operations change.
     Token(Serial),
     /// A token's counters and timestamps, which change with every login.
     Usage(Serial),
@@ -55,7 +55,7 @@ pub enum Key {
     Realm(RealmName),
     /// A resolver definition.
     Resolver(ResolverName),
-    /// An entry of the system configuration.
+    /// A system setting.
     Setting(SettingKey),
     /// A local administrator.
     Admin(AdminLogin),
@@ -63,13 +63,13 @@ pub enum Key {
     Revocation(Arc<str>),
     /// A cluster-wide secret, keyed by name.
     ClusterSecret(Arc<str>),
-    /// The stored reply to an idempotent request, by a hash of the caller and the idempotency key.
+    /// The stored reply to an idempotent request, keyed by a hash of the caller and the idempotency key.
     Reply(Arc<str>),
     /// The start of the retained history.
     HistoryAnchor,
     /// The format level all members support.
     FormatLevel,
-    /// The nodes of the cluster; there is one such record.
+    /// The cluster's node registry (a singleton record).
     Nodes,
     Policy(PolicyName),
     Provider(Channel, ProviderName),

@@ -20,7 +20,7 @@ pub enum FailureCause {
     /// The TLS handshake failed, or the server does not speak the expected protocol.
     TlsFailed,
     UnknownHost,
-    /// Nothing listens on the port.
+    /// Nothing is listening on the port.
     ConnectionRefused,
     /// The server is unreachable or did not answer in time.
     NoResponse,
@@ -32,11 +32,11 @@ pub enum FailureCause {
     TableNotFound,
     /// The file does not exist or is not a regular file.
     FileNotFound,
-    /// The operating system denies access.
+    /// The operating system denied access.
     PermissionDenied,
-    /// The file has no line in passwd format.
+    /// The file contains no valid passwd entries.
     NoUsableLine,
-    /// Any other failure; only the message describes it.
+    /// Any other failure. See the message for details.
     Other,
 }
 

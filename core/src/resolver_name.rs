@@ -4,7 +4,7 @@ use crate::facts::ResolverRef;
 use crate::record::{Parameter, ResolverKind, ResolverV1};
 use crate::user::ResolverSpec;
 
-/// The resolver of the local administrators, created at the first start; it cannot be changed or deleted.
+/// The resolver for local administrators. It is created on first startup and cannot be changed or deleted.
 pub const LOCAL_ADMIN_RESOLVER: &str = "LinOTP_local_admins";
 
 pub(crate) const PASSWD_PARAMETER: &str = "fileName";

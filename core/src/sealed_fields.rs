@@ -240,7 +240,7 @@ mod tests {
         Keyring::new(KeyId(1), &[7; 32]).seal(purpose, identity, b"x", [1; 12]).unwrap()
     }
 
-    /// A policy with the secrets of two servers.
+    /// Builds a policy that contains secrets for two servers.
     fn policy() -> PolicyV1 {
         let text = sealed(Purpose::Policy, SEAL_CONTEXT).to_text();
         let url = format!("radius://a/?encsecret={}", text.replace(':', "%3A"));

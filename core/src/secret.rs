@@ -72,7 +72,7 @@ pub(crate) mod as_plaintext {
     }
 }
 
-/// Compares two byte strings in a time that depends only on their lengths.
+/// Compares two byte strings in constant time. Only their lengths affect the timing.
 #[must_use]
 pub fn constant_time_eq(a: &[u8], b: &[u8]) -> bool {
     a.ct_eq(b).into()
@@ -91,11 +91,11 @@ pub enum Purpose {
     UserPin,
     /// A secret parameter of a resolver; bound to `name/parameter`.
     Resolver,
-    /// A secret value of the system configuration; bound to the key.
+    /// A secret system setting; bound to the setting's key.
     Setting,
     /// The password hash of a local administrator; bound to the login.
     Administrator,
-    /// A secret of the cluster itself, such as the session signing key; bound to its name.
+    /// A cluster-wide secret, such as the session signing key; bound to its name.
     Cluster,
     /// A secret inside a policy's action, bound to the action's name, so that it survives renaming the policy.
     Policy,
@@ -133,11 +133,11 @@ impl Purpose {
     }
 }
 
-/// A secret as it is stored and replicated: AES-256-GCM ciphertext with tag, nonce and the id of the key.
+/// The stored and replicated form of a secret: the AES-256-GCM ciphertext and tag, the nonce, and the key ID.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
     pub key: KeyId,
-    /// The GCM nonce, never used twice under one key.
+    /// The GCM nonce, which is never reused with the same key.
     #[serde(deserialize_with = "encoding::octets")]
     pub nonce: [u8; 12],
     /// Ciphertext followed by the 16-byte tag.
@@ -239,7 +239,7 @@ impl fmt::Debug for Keyring {
 
 #[expect(
     clippy::expect_used,
-    reason = "HMAC accepts keys of every length (RFC 2104); the error type is shared with other MACs"
+    reason = "HMAC accepts keys of any length (RFC 2104); the error type is shared with other MACs"
 )]
 pub(crate) fn keyed_mac<M: Mac + KeyInit>(key: &[u8]) -> M {
     <M as KeyInit>::new_from_slice(key).expect("HMAC should accept keys of any length")

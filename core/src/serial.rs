@@ -7,7 +7,7 @@ use crate::record::{IndexKey, Key, TokenType};
 use crate::user::Serial;
 use crate::view::View;
 
-/// The longest serial number, in characters.
+/// Maximum length of a serial number, in characters.
 pub const LENGTH_MAX: usize = 40;
 
 /// Minimum combined length of the sequence number and the random digits.

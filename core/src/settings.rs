@@ -158,7 +158,7 @@ impl Settings {
 }
 
 impl Settings {
-    /// `DefaultMaxFailCount`: fail counter limit of new tokens.
+    /// `DefaultMaxFailCount`: the failed login limit for new tokens.
     #[must_use]
     pub fn default_fail_count_max(&self) -> u32 {
         self.number("DefaultMaxFailCount", 10)
@@ -177,7 +177,7 @@ impl Settings {
         self.number("DefaultCountWindow", 10)
     }
 
-    /// `DefaultSyncWindow`: resynchronisation window of new tokens.
+    /// `DefaultSyncWindow`: the resync window for new tokens.
     #[must_use]
     pub fn default_sync_window(&self) -> u32 {
         self.number("DefaultSyncWindow", 1000)
@@ -248,7 +248,7 @@ impl Settings {
         self.number("totp.timeStep", 30)
     }
 
-    /// `totp.timeWindow` of new tokens in seconds; informational only.
+    /// `totp.timeWindow`: the time window for new tokens, in seconds. Informational only.
     #[must_use]
     pub fn totp_time_window_seconds(&self) -> u32 {
         self.number("totp.timeWindow", 180)
@@ -308,13 +308,13 @@ impl Settings {
         enabled.then(|| self.seconds(&format!("{cache}.expiration"), 129_600))
     }
 
-    /// `client.X_FORWARDED_FOR`: trust the header of a forwarding proxy.
+    /// `client.X_FORWARDED_FOR`: whether to trust a proxy's `X-Forwarded-For` header.
     #[must_use]
     pub fn trusts_x_forwarded_for(&self) -> bool {
         self.flag("client.X_FORWARDED_FOR", false)
     }
 
-    /// `client.FORWARDED`: trust the header of a forwarding proxy (RFC 7239).
+    /// `client.FORWARDED`: whether to trust a proxy's `Forwarded` header (RFC 7239).
     #[must_use]
     pub fn trusts_forwarded(&self) -> bool {
         self.flag("client.FORWARDED", false)
@@ -339,14 +339,14 @@ impl Settings {
         AuditRetention { days: limit(RETENTION_DAYS), rows: limit(RETENTION_ROWS) }
     }
 
-    /// `remote.verify_ssl_certificate`: the servers of remote tokens need a valid certificate. On by default, unlike in
-    /// LinOTP: PINs and OTPs are sent there.
+    /// `remote.verify_ssl_certificate`: whether to verify server certificates for remote tokens. Unlike in LinOTP,
+    /// this is on by default, because those servers receive PINs and OTPs.
     #[must_use]
     pub fn verifies_remote_servers(&self) -> bool {
         self.flag("remote.verify_ssl_certificate", true)
     }
 
-    /// `site_name`: the issuer that apps show for a token unless a policy names one.
+    /// `site_name`: the issuer that apps show for a token unless a policy overrides it.
     #[must_use]
     pub fn site_name(&self) -> &str {
         self.text("site_name").map(str::trim).filter(|name| !name.is_empty()).unwrap_or("LinOTP")
@@ -370,7 +370,7 @@ impl Settings {
         self.flag("linotpGetotp.active", false)
     }
 
-    /// `selfservice.auth_expiry`: how many seconds a user's session lasts.
+    /// `selfservice.auth_expiry`: the lifetime of a user session, in seconds.
     #[must_use]
     pub fn selfservice_session_seconds(&self) -> u64 {
         Some(self.seconds("selfservice.auth_expiry", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)
@@ -383,7 +383,7 @@ impl Settings {
         Some(url.strip_suffix("/selfservice").unwrap_or(url)).filter(|url| !url.is_empty())
     }
 
-    /// `pagesize`: rows per page of token lists.
+    /// `pagesize`: the number of rows per page in token lists.
     #[must_use]
     pub fn page_size(&self) -> u32 {
         self.number("pagesize", 50)

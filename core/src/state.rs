@@ -1,4 +1,4 @@
-//! Reading the replicated state.
+//! Read access to the replicated state.
 
 use crate::record::{IndexKey, Key, Record, TokenHead, UsageV1};
 use crate::time::UnixMillis;

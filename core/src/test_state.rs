@@ -62,9 +62,9 @@ pub(crate) struct TestState {
     pub(crate) directory: Vec<DirectoryUser>,
     /// Answers that take precedence over the directory.
     pub(crate) answers: Vec<(Question, Answer)>,
-    /// Resolvers that do not answer.
+    /// Resolvers that are simulated as unreachable.
     pub(crate) unavailable: BTreeSet<ResolverSpec>,
-    /// All questions asked, in order; each once per request.
+    /// All questions asked, in order. Each is recorded once per request.
     pub(crate) questions: Vec<Question>,
     /// All list permits that were requested.
     pub(crate) permits: Vec<LongList>,
@@ -126,7 +126,7 @@ impl StateRead for TestState {
 
 #[allow(dead_code, reason = "each test binary uses only part of this file")]
 impl TestState {
-    /// An empty state at 2026-11-21T20:30:00Z.
+    /// Creates an empty state with the clock set to 2026-11-21T20:30:00Z.
     pub(crate) fn new() -> Self {
         Self {
             slots: BTreeMap::new(),
@@ -206,7 +206,7 @@ impl TestState {
         });
     }
 
-    /// Stores an entry of the system configuration.
+    /// Stores a system setting.
     pub(crate) fn set(&mut self, key: &str, value: &str) {
         let setting =
             SettingV1 { value: SettingValue::Plain(value.into()), kind: "".into(), description: "".into() };

@@ -121,8 +121,8 @@ pub trait TokenRules: Sync {
             .extend(proof.info_updates.into_iter().map(|InfoUpdate { key, value }| (key.into(), value)));
     }
 
-    /// Invalidates the OTPs that may have been used since the backup that is being restored. Time-based types
-    /// invalidate all OTPs up to now.
+    /// Invalidates any OTPs that may have been used since the restored backup was taken. Time-based types invalidate
+    /// all OTPs up to the current time.
     fn invalidate_after_restore(
         &self,
         token: &TokenV1,
@@ -333,7 +333,7 @@ pub fn apply_resync_update(usage: &mut UsageV1, update: ResyncUpdate) {
     }
 }
 
-/// Decrypts a token's seed, in the form in which it was entered.
+/// Decrypts a token's seed and returns it as originally entered.
 pub fn seed_text(
     keyring: &Keyring,
     serial: &Serial,
@@ -439,7 +439,7 @@ mod tests {
         assert_eq!(registered.len(), TokenType::ALL.len(), "two types have the same name");
     }
 
-    /// The stored form of a type is its position in the enum.
+    /// Token types are stored by their position in the enum.
     #[test]
     fn registry_follows_the_stored_order() {
         assert!(TokenType::ALL.is_sorted());

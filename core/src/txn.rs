@@ -55,7 +55,7 @@ pub struct TxnId {
 pub enum Outcome {
     /// Applied at this revision.
     Committed(Revision),
-    /// Not applied, because this dependency has moved to another revision.
+    /// Not applied, because this dependency has changed since it was read.
     Conflict(Dependency, Revision),
     /// Already processed, with this outcome.
     Duplicate(Box<Outcome>),

@@ -55,9 +55,9 @@ names! {
     ResolverSpec;
     /// A user's opaque ID within a resolver.
     UserId;
-    /// Id of a challenge as clients see it: digits, or `<root>.<nn>`.
+    /// A client-visible challenge ID: either plain digits or `<root>.<nn>`.
     TransactionId;
-    /// Key of the system configuration without the `linotp.` prefix.
+    /// A system setting's key, without the `linotp.` prefix.
     SettingKey;
     AdminLogin;
     /// Name of a policy: letters, digits and `_`.
@@ -126,7 +126,7 @@ impl AccountStatus {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserEntry {
     pub user_id: UserId,
-    /// Login name as the resolver spells it.
+    /// The login name as stored in the resolver.
     pub login: String,
     /// Attributes by LinOTP's field names (`username`, `userid`, `description`, `email`, `givenname`, `surname`,
     /// `phone`, `mobile`, …); absent ones are empty strings.

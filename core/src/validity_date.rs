@@ -2,8 +2,7 @@
 
 use crate::time::{DateTime, UnixMillis};
 
-/// Parses the format of validity periods, `DD/MM/YY HH:MM` in UTC. As in POSIX, the years 69 to 99 belong to the last
-/// century.
+/// Parses a validity date (`DD/MM/YY HH:MM`, UTC). As in POSIX, years 69 to 99 mean 1969 to 1999.
 #[must_use]
 pub fn parse_validity(text: &str) -> Option<UnixMillis> {
     let (date, time) = text.trim().split_once(' ')?;

@@ -113,7 +113,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Stores a record; replaces an earlier write of this decision.
+    /// Stores a record, replacing any pending write to the same key.
     pub fn put(&mut self, key: Key, record: Record) {
         self.writes.insert(key, Some(record));
     }

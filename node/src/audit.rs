@@ -75,7 +75,7 @@ impl Node {
         Ok(AuditLogReader { node: self.clone(), history, head, key: self.audit_key() })
     }
 
-    /// Returns a reader for the rows that this node has. Works without a quorum.
+    /// Returns a reader for the locally stored rows. Works without a quorum.
     #[must_use]
     pub fn local_audit_log(&self) -> AuditLogReader {
         let (head, history) = (self.store().view().history(), self.store().history());

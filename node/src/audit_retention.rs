@@ -26,12 +26,12 @@ use crate::run::RunError;
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// Minimum time between age-based removals, since each removal adds an audit row itself.
 const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
-/// Rows removed by one transaction.
+/// Maximum number of rows to remove per transaction.
 const TRIM_BATCH_ROWS: u64 = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
 /// Minimum number of rows (about 300 MB) to keep when disk space is low. Pruning further would free little space.
 const RETAINED_ROWS_MIN: u64 = 1_000_000;
-/// Rows read at once.
+/// Number of rows to read per batch.
 const READ_BATCH_ROWS: usize = 1000;
 
 #[derive(Debug, thiserror::Error)]
@@ -131,7 +131,7 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
 #[derive(Clone, Copy, Debug)]
 struct Limits {
     retention: AuditRetention,
-    /// The last row removed so far, and when that was.
+    /// The last row removed and the time of its removal.
     removed: Option<(u64, UnixMillis)>,
     /// The newest row.
     head: u64,

@@ -21,7 +21,7 @@ use self::plan::{AutopilotSettings, ClusterView, Step};
 pub use self::zone_warnings::ZoneWarning;
 use crate::node::Node;
 
-/// Interval of the cheap comparison between actual and desired membership.
+/// How often to compare actual and desired membership, which is a cheap check.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval for polling the members' status.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -253,5 +253,5 @@ fn membership_state(
     }
 }
 
-/// For each member, the time since which a condition has held.
+/// Maps each member to the time at which a condition became true.
 type SinceByNode = BTreeMap<u64, Instant>;

@@ -1,9 +1,8 @@
-//! Background jobs: removing expired records, raising the format level, and monitoring the store and clock.
+//! Background jobs: removing expired records, and monitoring the store and clock.
 
 use std::time::Duration;
 
 use tessera_core::decide::cluster::expired_records::RemoveExpired;
-use tessera_core::decide::system::maintenance::RaiseFormatLevel;
 
 use crate::disk_and_clock::NodeHealth;
 use crate::node::{Fatal, Node};
@@ -11,7 +10,6 @@ use crate::node::{Fatal, Node};
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Records removed in one transaction.
 const EXPIRY_BATCH_SIZE: usize = 256;
-const LEVEL_INTERVAL: Duration = Duration::from_secs(10);
 const STORE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Removes expired records while this node is the leader.
@@ -42,22 +40,6 @@ async fn remove_batch(node: &Node) -> bool {
         Err(error) => {
             tracing::debug!(error = %error, "failed to remove expired records");
             false
-        }
-    }
-}
-
-/// On the leader, raises the format level as soon as all members support a higher one.
-pub(crate) async fn raise_level(node: Node) {
-    loop {
-        tokio::time::sleep(LEVEL_INTERVAL).await;
-        if !node.is_leader() {
-            continue;
-        }
-        let Some(level) = node.store().available_format_upgrade().await else { continue };
-        match node.run_internal("format-level", RaiseFormatLevel { level }).await {
-            Ok(Ok(())) => tracing::info!(level, "raised the format level, which all members now support"),
-            Ok(Err(refusal)) => tracing::debug!(error = %refusal, "failed to raise the format level"),
-            Err(error) => tracing::debug!(error = %error, "failed to raise the format level"),
         }
     }
 }

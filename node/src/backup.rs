@@ -33,7 +33,7 @@ use crate::file;
 use crate::keys::{ClusterKeys, KeyFileError, KeyLineProblem};
 use container::{Decryptor, Sealer};
 
-/// Larger cluster key files are rejected.
+/// Maximum size of an included cluster key file.
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
 
 #[derive(Debug, thiserror::Error)]
@@ -72,7 +72,7 @@ pub enum BackupError {
     /// A cluster key that the backup requires is missing or wrong.
     #[error("{0}")]
     WrongKeys(String),
-    /// The state cannot be turned into a new cluster.
+    /// Failed to create a new cluster from the backup.
     #[error(transparent)]
     Restore(#[from] tessera_raft::restore::RestoreError),
     #[error(transparent)]
@@ -110,7 +110,7 @@ pub struct BackupWriter {
 }
 
 impl BackupWriter {
-    /// Starts a file with mode 0600, which must not exist yet. `include` is a cluster key file to copy into it.
+    /// Creates a backup file with mode 0600. Fails if it already exists. `include` is a cluster key file to embed.
     ///
     /// # Errors
     /// Also fails if `include` is given and the secret is only a passphrase.
@@ -172,7 +172,7 @@ impl BackupWriter {
         result
     }
 
-    /// Abandons the file.
+    /// Discards the incomplete backup.
     pub fn discard(self) {
         // If removal fails, the `.part` suffix still marks the file as incomplete.
         let _ = std::fs::remove_file(&self.temp_path);

@@ -26,7 +26,7 @@ impl Certificates {
         time::Duration::seconds(i64::try_from(seconds).unwrap_or(i64::MAX)).whole_days()
     }
 
-    /// Returns the announcement to other nodes: `certificates=<CA>/<node>/<HTTPS>`, in seconds since 1970 or empty.
+    /// Formats the expiry times for peers: `certificates=<CA>/<node>/<HTTPS>`, each in Unix seconds or empty.
     pub(crate) fn announcement(&self) -> String {
         let CertificateExpiry { ca, node, https } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let seconds = |end: Option<UnixMillis>| end.map(|end| end.seconds().to_string()).unwrap_or_default();

@@ -27,7 +27,7 @@ pub use self::values::{Origin, Problem, environment_name};
 use crate::file;
 use crate::tls::TlsFiles;
 
-/// Larger files are rejected.
+/// Maximum size of the configuration file.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// Every configuration key, with the type used to parse its environment variable.
@@ -86,7 +86,7 @@ const KEYS: &[(&str, ValueType)] = &[
     ("members", ValueType::Toml),
 ];
 
-/// The parts of the web interface that can be switched off.
+/// The parts of the web interface that can be disabled.
 const CONTROLLERS: [&str; 15] = [
     "admin",
     "api",
@@ -142,7 +142,7 @@ fn format_problems(problems: &[Problem]) -> String {
 }
 
 impl NodeConfig {
-    /// Reads a configuration file, overridden by the environment (`std::env::vars()`).
+    /// Reads a configuration file and applies environment overrides (`std::env::vars()`).
     ///
     /// # Errors
     /// The error lists all problems and never contains a configured value.
@@ -381,7 +381,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     let disabled_controllers =
         reader.take("http.disabled_controllers").unwrap_or_else(|| vec!["gettoken".to_owned()]);
     if !disabled_controllers.iter().all(|name| CONTROLLERS.contains(&name.as_str())) {
-        let known = format!("expected a list with any of {}", CONTROLLERS.join(", "));
+        let known = format!("expected a list of any of {}", CONTROLLERS.join(", "));
         reader.reject("http.disabled_controllers", &known);
     }
     HttpSection {
@@ -403,7 +403,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
 fn read_compatibility(reader: &mut Reader<'_>) -> Vec<String> {
     let requested: Vec<String> = reader.take("http.compatibility").unwrap_or_default();
     if !requested.iter().all(|name| matches!(name.as_str(), "getsession" | "privacyidea")) {
-        reader.reject("http.compatibility", "expected a list with any of getsession, privacyidea");
+        reader.reject("http.compatibility", "expected a list of any of getsession, privacyidea");
     }
     requested
 }

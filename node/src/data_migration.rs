@@ -21,7 +21,7 @@ use crate::run::RunError;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_DELAY: Duration = Duration::from_secs(30);
-/// Tokens in one transaction.
+/// Tokens per transaction.
 const BATCH_SIZE: usize = 64;
 /// Audit rows read per batch.
 const READ_BATCH_ROWS: usize = 1024;
@@ -35,7 +35,7 @@ enum MigrationError {
     Search(#[from] SearchError),
     #[error("{0}")]
     Refused(#[from] tessera_core::decision::Refusal),
-    #[error("the search for tokens in several realms failed: {0}")]
+    #[error("failed to search for tokens in multiple realms: {0}")]
     Scan(#[from] JoinError),
     #[error("this node is no longer the leader")]
     NotLeader,

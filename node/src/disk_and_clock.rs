@@ -2,7 +2,7 @@
 
 use tessera_raft::cluster::{DiskSpace, NodeStatus, Store};
 
-/// A larger offset between a node's clock and cluster time raises a warning.
+/// Warning threshold for the offset between a node's clock and cluster time.
 const CLOCK_ALARM_MS: u64 = 1000;
 
 /// Returns a member's disk and clock warnings, each prefixed with its node ID.
@@ -13,7 +13,7 @@ pub fn warnings(member: &NodeStatus) -> Vec<String> {
     warnings.into_iter().map(|warning| format!("node {}: {warning}", member.id)).collect()
 }
 
-/// A problem on a node that is still working.
+/// A non-fatal problem on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HealthWarning {
     /// The disk is almost full. Contains the free bytes.

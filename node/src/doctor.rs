@@ -1,4 +1,4 @@
-//! Gathers the facts for the checks of `tessera doctor`, whose rules are in `core`.
+//! Collects the input for the `tessera doctor` checks. The rules themselves are in `core`.
 
 use tessera_core::decide::system::doctor::{
     CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_tokens,

@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 
 /// Mode of a secret file: only its owner may read and write it.
 const SECRET_MODE: u32 = 0o600;
-/// The access bits of group and others.
+/// The group and other permission bits.
 const GROUP_OTHER_ACCESS: u32 = 0o077;
 /// The permission bits for users other than the owner and group.
 const OTHERS_ACCESS: u32 = 0o007;

@@ -93,7 +93,7 @@ impl Iterator for DrainBatches {
 /// An import ended early. Batches that were already reported are committed.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportJobError {
-    /// The import as a whole is refused.
+    /// The entire import was rejected.
     #[error("{0}")]
     Refused(Refusal),
     /// The cluster failed to commit a batch in time.
@@ -129,7 +129,7 @@ impl Node {
         self.import_batches(job.request(true), batches, caller, report).await
     }
 
-    /// Enrolls the tokens of a file. Tokens that already exist with the same seed stay as they are.
+    /// Enrolls the tokens from a file. Existing tokens with the same seed are left unchanged.
     ///
     /// # Errors
     /// After an error, the import can safely be repeated.

@@ -13,15 +13,13 @@ use tokio::task::spawn_blocking;
 
 use crate::disk_and_clock::NodeHealth;
 use crate::keyring::parse_announcement;
-use crate::keys::{self, KeyCheck, hex};
-use crate::node::{Fatal, Node};
+use crate::keys::hex;
+use crate::node::Node;
 
 /// How often the key file is read again.
 const KEY_FILE_INTERVAL: Duration = Duration::from_secs(2);
 /// Keys removed from the file are checked for remaining uses once per this many reloads.
 const RECHECK_ROUNDS: u32 = 15;
-/// How often this node's keys are verified against the replicated key check record.
-const KEY_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// How often the leader checks for secrets to re-encrypt.
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
 /// Retry delay after a pass that could not re-encrypt every secret.
@@ -113,46 +111,6 @@ impl Node {
 fn format_nodes(nodes: &[u64]) -> String {
     let numbers: Vec<String> = nodes.iter().map(ToString::to_string).collect();
     format!("{} {}", if nodes.len() == 1 { "node" } else { "nodes" }, numbers.join(", "))
-}
-
-/// Stops the node if its keys do not match the cluster's. This is detected once the node has caught up, or when
-/// another key becomes current.
-pub(crate) async fn watch_keys(node: Node) {
-    let (mut checked, mut complete) = (None, false);
-    loop {
-        let state = node.store().view();
-        let found = current_key(&*state);
-        if checked != found {
-            match keys::check(&*state, &node.keyring()) {
-                KeyCheck::Mismatch => {
-                    tracing::error!("{}", Fatal::WrongKeys);
-                    return node.fail(Fatal::WrongKeys);
-                }
-                KeyCheck::Match | KeyCheck::Unknown => checked = found,
-            }
-        }
-        if !complete && checked.is_some() {
-            // Fails while there is no leader, and is retried in the next round.
-            if let Some(missing) = missing_keys(&node).await {
-                if !missing.is_empty() {
-                    tracing::error!(keys = ?missing, "{}", Fatal::MissingKeys);
-                    return node.fail(Fatal::MissingKeys);
-                }
-                complete = true;
-            }
-        }
-        tokio::time::sleep(KEY_CHECK_INTERVAL).await;
-    }
-}
-
-/// Returns the keys that the cluster needs but this node lacks, or `None` if the cluster is unavailable.
-async fn missing_keys(node: &Node) -> Option<Vec<KeyId>> {
-    let state = node.store().barrier().await.ok()?;
-    let ring = node.keyring();
-    let needed = spawn_blocking(move || ClusterKeyUsage::of(&*state).required_keys().collect::<Vec<_>>())
-        .await
-        .ok()?;
-    Some(needed.into_iter().filter(|id| ring.check_value(*id).is_none()).collect())
 }
 
 /// Periodically reloads the key file and announces this node's keys to the other nodes.

@@ -6,8 +6,8 @@ use tessera_raft::supervisor::supervise;
 use crate::config::NodeConfig;
 use crate::node::{Node, StartError};
 use crate::{
-    audit, audit_retention, autopilot, background, data_migration, join_or_create, key_rotation, outbox,
-    telemetry,
+    audit, audit_retention, autopilot, background, data_migration, format_upgrade, join_or_create, key_check,
+    key_rotation, outbox, telemetry,
 };
 
 impl Node {
@@ -24,13 +24,13 @@ impl Node {
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);
         self.start_job("members", autopilot::run);
-        self.start_job("key check", key_rotation::watch_keys);
+        self.start_job("key check", key_check::watch_keys);
         self.start_job("key file", key_rotation::watch_key_file);
         self.start_job("key rotation", key_rotation::reseal);
         self.start_job("outbox", outbox::deliver);
         self.start_job("record expiry", background::remove_expired);
         self.start_job("disk and clock", background::watch_store);
-        self.start_job("format level", background::raise_level);
+        self.start_job("format level", format_upgrade::raise_level);
         self.start_job("audit log retention", audit_retention::enforce);
         self.start_job("audit log signing", audit::signing::sign_periodically);
         self.start_job("upgrade", data_migration::upgrade);

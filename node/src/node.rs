@@ -45,7 +45,7 @@ use crate::user_queue::UserQueues;
 /// Limit on concurrent audit log searches, which compete with logins for CPU.
 const SEARCHES_MAX: usize = 2;
 
-/// A running node. Cheap to clone; all clones are the same node.
+/// A running node. Cheap to clone; all clones refer to the same node.
 #[derive(Clone)]
 pub struct Node {
     inner: Arc<Inner>,
@@ -125,8 +125,8 @@ impl Node {
         });
     }
 
-    /// Runs a request: decides it on this node and commits the decision. The outer result says whether there is a
-    /// reply, the inner one whether the request was refused.
+    /// Evaluates a request on this node and commits the decision. The outer error means that no reply was produced;
+    /// the inner error means that the request was refused.
     ///
     /// # Errors
     /// After [`RunError::OutcomeUnknown`], the request may or may not have been applied.
@@ -147,7 +147,7 @@ impl Node {
         self.run(request, Caller { action: action.to_owned(), ..Caller::default() }).await
     }
 
-    /// Like [`Self::run`], but also returns the users and tokens that a login was attempted for.
+    /// Like [`Self::run`], but also returns the users and tokens targeted by the login attempt.
     pub async fn run_login<R: Request>(
         &self,
         request: &R,
@@ -448,7 +448,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
 fn format_level() -> u32 {
     #[cfg(debug_assertions)]
     if let Some(level) = std::env::var("TESSERA_TEST_FORMAT_LEVEL").ok().and_then(|text| text.parse().ok()) {
-        tracing::warn!(level, "pretending to support another format level");
+        tracing::warn!(level, "simulating a different supported format level");
         return level;
     }
     FORMAT_LEVEL

@@ -12,7 +12,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Deliveries run concurrently, so that one unresponsive provider does not block the others.
 const MAX_CONCURRENT_DELIVERIES: usize = 32;
 
-/// Works through the outbox for as long as the node runs.
+/// Processes the outbox until the node stops.
 pub(crate) async fn deliver(node: Node) {
     let mut in_flight: JoinSet<()> = JoinSet::new();
     loop {

@@ -44,7 +44,7 @@ use crate::user_queue::UserQueues;
 
 /// Limit on attempts when commits keep conflicting.
 const ATTEMPTS_MAX: usize = 10;
-/// Timeout for one question. A slower resolver counts as unavailable.
+/// Timeout for a single connector call. A resolver that exceeds it is treated as unavailable.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 /// Time reserved for the commit, capped at a tenth of the request timeout. Answers that arrive later are ignored, and
 /// the decision is made and committed without them.
@@ -81,7 +81,7 @@ pub enum RunDefect {
     /// An invariant of the replicated data is violated.
     #[error(transparent)]
     Decision(#[from] Defect),
-    /// The request exceeded the limit on connector questions.
+    /// The request exceeded the limit on connector queries.
     #[error("too many questions in one request")]
     Questions,
     #[error(transparent)]
@@ -101,7 +101,7 @@ impl From<Defect> for RunError {
 }
 
 impl RunError {
-    /// Returns the label of this error in the metrics.
+    /// Returns the metric label for this error.
     const fn label(&self) -> &'static str {
         match self {
             Self::Unavailable => "unavailable",
@@ -179,7 +179,7 @@ struct CommittedDecision<S> {
 /// The reply to a request, and the state it is based on.
 pub(crate) struct RunOutput<R, S> {
     pub(crate) reply: Result<R, Refusal>,
-    /// The users and tokens that a login was attempted for.
+    /// The users and tokens targeted by the login attempt.
     pub(crate) subjects: BTreeSet<LoginSubject>,
     pub(crate) state: Arc<S>,
     pub(crate) permits: ListPermits,
@@ -225,7 +225,7 @@ pub(crate) struct Runner<S, O> {
 }
 
 impl<S: Replica, O: ExternalServices> Runner<S, O> {
-    /// Decides and commits a request.
+    /// Evaluates a request and commits the decision.
     pub(crate) async fn run<R: Request>(
         &self,
         request: &R,
@@ -272,7 +272,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             Err(error) => Err(error.label()),
         });
         if let Err(RunError::Defect(defect)) = &result {
-            tracing::error!(request.action = %caller.action, error = %defect, "request could not be decided");
+            tracing::error!(request.action = %caller.action, error = %defect, "failed to process a request");
         }
         let CommittedDecision { reply, effects, subjects, state, permits } = result?;
         for effect in effects {
@@ -322,7 +322,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         sent
     }
 
-    /// Decides and commits a request, without running its effects.
+    /// Evaluates a request and commits the decision, without running its effects.
     async fn decide_and_commit(
         &self,
         job: &mut Job<'_>,
@@ -458,7 +458,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 continue;
             }
             let until = progress.answer_deadline();
-            // Fast path: a typical login has a single question.
+            // Fast path: a typical login needs only one connector call.
             if let [question] = questions.as_slice()
                 && open.is_empty()
                 && progress.answers.len() < job.questions_max
@@ -488,7 +488,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 let may_decide =
                     may_decide(&question) && !(is_bulk && matches!(question, Question::UserByLogin { .. }));
                 progress.answers.push((question, answer));
-                // An import looks up many users, and would otherwise be decided again after every answer.
+                // An import looks up many users, and would otherwise be re-evaluated after every answer.
                 if may_decide && open.len() < EAGER_RETRY_LIMIT {
                     break;
                 }

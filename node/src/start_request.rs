@@ -12,7 +12,7 @@ use tessera_core::secret::SecretText;
 use crate::file::{self, FileError};
 
 const FIRST_LINE: &str = "tessera-start 1";
-/// Larger files are rejected.
+/// Maximum size of the request file.
 const BYTES_MAX: u64 = 16 * 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,14 +98,14 @@ pub fn is_admitted(data_dir: &Path) -> bool {
     identity.lines().any(|line| line.starts_with("genesis "))
 }
 
-/// Returns the reason the cluster refused this node, if it did. Read by the CLI on the same machine.
+/// Returns the saved rejection reason, if any. Used by the CLI on the same machine.
 #[must_use]
 pub fn refusal(data_dir: &Path) -> Option<String> {
     let content = file::read_secret(&refusal_path(data_dir), BYTES_MAX).ok()?;
     String::from_utf8(content.to_vec()).ok()
 }
 
-/// Saves the reason for a refusal, or clears it.
+/// Saves or clears the rejection reason.
 pub(crate) fn record_refusal(data_dir: &Path, reason: Option<&str>) -> Result<(), FileError> {
     let path = refusal_path(data_dir);
     let Some(reason) = reason else {

@@ -7,9 +7,8 @@ use crate::config::{NodeConfig, environment_name};
 use crate::keys::ClusterKeys;
 use crate::tls;
 
-/// The cluster id of test clusters.
 pub const CLUSTER_ID: &str = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
-/// Login of the first administrator of test clusters.
+/// Username of the initial administrator in test clusters.
 pub const ADMIN: &str = "admin";
 /// The first administrator's password.
 pub const PASSWORD: &str = "geheim";

@@ -1,7 +1,7 @@
 //! Per-user queues, which serialize conflicting requests on this node.
 //!
 //! Two logins by one user read and write the same records. If they run concurrently, one conflicts at commit and has to
-//! be decided again. Queueing avoids that work. Correctness never depends on it: requests on other nodes are not queued
+//! be re-evaluated. Queueing avoids that work. Correctness never depends on it: requests on other nodes are not queued
 //! here, and the commit detects every conflict.
 
 use std::collections::BTreeMap;

@@ -91,7 +91,7 @@ pub enum ArchiveError {
     Truncated,
     #[error("the backup {part} is corrupt")]
     Envelope { part: &'static str, source: CodecError },
-    /// Blocks are missing, swapped or changed.
+    /// Blocks are missing, reordered or modified.
     #[error("the backup is corrupt: {0}")]
     Corrupt(&'static str),
     #[error(

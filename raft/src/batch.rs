@@ -51,17 +51,17 @@ pub enum Command {
 /// The result of a command, for the node that proposed it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CommandReply {
-    /// For [`Command::Txn`].
+    /// Reply to [`Command::Txn`].
     Txn(Outcome),
-    /// For [`Command::OpenSession`].
+    /// Reply to [`Command::OpenSession`].
     Session(u64),
-    /// For [`Command::ExpireSessions`] and [`Command::SetTimeBack`].
+    /// Reply to [`Command::ExpireSessions`] and [`Command::SetTimeBack`].
     Done,
-    /// For [`Command::Checkpoint`]: the index of the entry.
+    /// Reply to [`Command::Checkpoint`]: the index of the entry.
     Checkpoint(u64),
 }
 
-/// A batch of commands as it is stored and sent.
+/// The storage and wire representation of a batch of commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Batch {
     /// Cluster time at which the leader created the batch. Applying the batch advances the replicated time to it.

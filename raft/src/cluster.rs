@@ -224,7 +224,7 @@ impl Store {
         StateRead::time(&*self.view()).0.saturating_sub(self.inner.clock.now().0)
     }
 
-    /// Returns the disk space of the data directory, if available.
+    /// Returns the free and total space on the data disk, if known.
     #[must_use]
     pub fn disk_space(&self) -> Option<DiskSpace> {
         DiskSpace::for_path(&self.inner.config.data_dir).ok()

@@ -142,7 +142,7 @@ impl Clock {
         *self.synced.borrow()
     }
 
-    /// Waits for synchronization. No request may be decided earlier, because the local clock may be wrong.
+    /// Waits for synchronization. Requests must not run until then, because the local clock may be wrong.
     pub(crate) async fn wait_synced(&self) {
         if !self.is_synced() {
             // The sender lives as long as `self`.

@@ -169,7 +169,7 @@ pub fn decode_plain<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> 
 /// The stored membership config. Separate from openraft's type, which may change between releases.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, serde::Deserialize)]
 pub struct MembershipV1 {
-    /// Voters; two lists while a change is under way (joint consensus).
+    /// The voter sets. There are two during a membership change (joint consensus).
     pub configs: Vec<Vec<u64>>,
     /// Voters and learners, as (node ID, Raft address, API URL).
     pub nodes: Vec<(u64, String, String)>,

@@ -82,7 +82,7 @@ impl StoreConfig {
             problems.push("the node id must not be 0");
         }
         if self.threads == 0 {
-            problems.push("at least one thread is needed");
+            problems.push("at least one thread is required");
         }
         let timing = self.timing;
         if timing.heartbeat_ms == 0 || timing.election_min_ms <= timing.heartbeat_ms {

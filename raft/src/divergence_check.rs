@@ -148,7 +148,7 @@ impl Checkpoints {
         locked(&self.comparisons).retain(|node, _| members.contains(node));
     }
 
-    fn is_compared(&self, node: NodeId, index: u64) -> bool {
+    fn already_compared(&self, node: NodeId, index: u64) -> bool {
         let compared = locked(&self.comparisons);
         compared.get(&node).is_some_and(|compared| compared.theirs.index >= index)
     }
@@ -226,7 +226,7 @@ impl DivergenceChecker {
         Self { node, raft, peers, proposer, checkpoints: Arc::new(Checkpoints::new(node)) }
     }
 
-    /// Compares every new digest of this node with those of all members, for as long as the node runs.
+    /// Compares each new local digest with the other members' digests until the node stops.
     pub(crate) async fn run(self) {
         let mut own = self.checkpoints.local_digests.subscribe();
         while own.changed().await.is_ok() {
@@ -259,7 +259,7 @@ impl DivergenceChecker {
         self.checkpoints.retain_members(&others.keys().copied().collect());
         let requests: Vec<_> = others
             .into_iter()
-            .filter(|(node, _)| !self.checkpoints.is_compared(*node, min_index))
+            .filter(|(node, _)| !self.checkpoints.already_compared(*node, min_index))
             .map(|(node, address)| {
                 let peers = self.peers.clone();
                 let answer = async move { peers.node_status(node, &address).await };

@@ -104,7 +104,7 @@ impl ElectionTimers {
 
     fn is_electing_at(&self, now: Instant, limit: Duration) -> bool {
         let leader = self.instant(&self.leader_ms);
-        // A node that has had no leader since its start may be far behind.
+        // A node that has not seen a leader since startup may be far behind.
         leader > self.origin
             && self.instant(&self.election_ms) > leader
             && !self.leader_timed_out_at(now, limit)

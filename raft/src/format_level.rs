@@ -12,7 +12,7 @@ use crate::type_config::NodeId;
 
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The highest level this version supports. It grows with every new kind of record, key, command or message.
+/// The highest level this version supports. Bump it for every new kind of record, key, command or message.
 ///
 /// | level | adds |
 /// |---|---|
@@ -54,7 +54,7 @@ pub(crate) fn check_peer(
     }
     if header.active_level > supported {
         return Err(Status::failed_precondition(format!(
-            "this node (version {VERSION}) supports format level {}, but node {sender} (version {}) says that the \
+            "this node (version {VERSION}) supports format level {}, but node {sender} (version {}) reports that the \
              cluster is at level {}: upgrade this node",
             supported, header.version, header.active_level
         )));

@@ -162,7 +162,7 @@ enum Request {
     Close,
 }
 
-/// Reads rows. Cheap to clone.
+/// A read-only handle to the history. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct HistoryReader {
     rows: sled::Tree,
@@ -285,7 +285,7 @@ impl Drop for History {
                 tracing::error!("the audit log indexer panicked");
             }
         }
-        // This fails only when the thread has already ended.
+        // This fails only when the thread has already exited.
         let _ = self.send_and_wake(Request::Close);
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()

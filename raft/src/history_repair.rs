@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// Timeout for each message in the row stream.
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Keeps the history complete.
+/// Periodically checks the history for gaps and fills them from peers.
 pub(crate) async fn run(context: Arc<NodeContext>) {
     let mut applied = context.published.applied();
     // The head is unknown until the first entry has been applied.
@@ -96,7 +96,7 @@ async fn fetch_from(
     loop {
         let message = timeout(MESSAGE_TIMEOUT, messages.message())
             .await
-            .map_err(|_| Status::deadline_exceeded("timeout waiting for rows from the peer"))??;
+            .map_err(|_| Status::deadline_exceeded("timed out waiting for rows from the peer"))??;
         let Some(message) = message else { return Ok(fetched) };
         let rows = message.rows.iter().map(row_from_proto).collect::<Result<Vec<_>, _>>()?;
         let count = u64::try_from(rows.len()).unwrap_or(u64::MAX);

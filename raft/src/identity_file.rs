@@ -138,7 +138,7 @@ impl NodeIdentity {
         );
         if let Some(admission) = admission {
             let role = if admission.founder { "founder" } else { "joined" };
-            // Writing to a string does not fail.
+            // Writing to a string cannot fail.
             let _ = writeln!(text, "genesis {}\nrole {role}", hex(&admission.genesis));
         }
         let _ = writeln!(text, "check {:08x}", crc32fast::hash(text.as_bytes()));

@@ -31,7 +31,7 @@ use crate::wal::{
     Completion, EntryKind, EntryRecord, OpenError, VoteRecord, Wal, WalConfig, WalFailure, WalMetrics,
 };
 
-/// Maximum bytes of entries per message. Keep-alive pings queue behind the message, so the link must transfer this much
+/// Maximum payload size per message. Keep-alive pings queue behind the message, so the link must transfer this much
 /// within two seconds.
 pub(crate) const MAX_READ_BYTES: usize = 256 * 1024;
 /// Approximate per-entry overhead in a message, in bytes.

@@ -60,7 +60,7 @@ pub enum ClusterError {
     TransferTimedOut(u64),
     #[error("another membership change is in progress")]
     InProgress,
-    #[error("timeout waiting for a quorum to commit the membership change; it may still take effect")]
+    #[error("timed out waiting for a quorum to commit the membership change; it may still take effect")]
     TimedOut,
     /// The remote node rejected the command or is unreachable.
     #[error("node {node}: {reason}")]

@@ -28,7 +28,7 @@ pub enum CommitError {
     #[error("the outcome of the transaction is unknown")]
     OutcomeUnknown,
     /// The leader is overloaded. The transaction was not applied.
-    #[error("too many transactions are waiting; nothing was written")]
+    #[error("too many transactions are pending; nothing was written")]
     Busy,
     /// The transaction is too large to be replicated, or cannot be encoded. It was not applied.
     #[error("the transaction is too large to be replicated")]

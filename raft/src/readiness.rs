@@ -37,7 +37,7 @@ pub(crate) struct Health {
 struct Observations {
     /// Members that have acknowledged this node as leader, with a vote or a response.
     contacts: BTreeMap<NodeId, Contact>,
-    /// Measured and reported by the leader.
+    /// Round-trip time to the leader, as measured by the leader.
     round_trip_to_leader: Duration,
     /// The last quorum acknowledgement reported by a leader.
     leader_quorum_ack: Option<Instant>,
@@ -134,7 +134,7 @@ impl Health {
         contact.sync_time = sync;
     }
 
-    /// Returns the round trip to `member`, or zero if it has not been measured.
+    /// Returns the round-trip time to `member`, or zero if it has not been measured.
     pub(crate) fn round_trip_to(&self, member: NodeId) -> Duration {
         locked(&self.observations)
             .contacts

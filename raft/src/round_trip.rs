@@ -12,10 +12,10 @@ const WINDOW: Duration = Duration::from_secs(30);
 const ROUND_TRIPS_PER_TIMEOUT: u32 = 6;
 /// Caps the derived timeout, so that a congested link cannot block failover.
 const DERIVED_TIMEOUT_MAX: Duration = Duration::from_secs(3);
-/// Below this round trip, pipelining is no faster and uses more CPU.
+/// Below this round-trip time, pipelining is no faster and uses more CPU.
 const PIPELINING_THRESHOLD: Duration = Duration::from_millis(4);
 
-/// The minimum recent round trip, which filters out queueing and scheduling delays.
+/// The minimum recent round-trip time, which filters out queueing and scheduling delays.
 #[derive(Debug, Default)]
 pub(crate) struct RoundTrip {
     /// The start of the current period, and its shortest sample.

@@ -53,7 +53,7 @@ struct Service {
     context: Arc<NodeContext>,
     /// The last rejection for each peer, used to suppress repeated log messages.
     last_rejections: Mutex<BTreeMap<NodeId, String>>,
-    /// Node ids by certificate, so that certificates are not parsed for every message.
+    /// Caches each certificate's node ID, to avoid parsing the certificate for every message.
     senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
     /// Ensures that only one snapshot is received at a time.
     snapshot_lock: tokio::sync::Mutex<()>,
@@ -239,7 +239,7 @@ impl Service {
             return Ok(());
         }
         Err(Status::permission_denied(format!(
-            "node {sender} uses the vote of node {}",
+            "node {sender} sent a vote from node {}",
             vote.leader_id.node_id
         )))
     }

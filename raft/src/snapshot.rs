@@ -32,7 +32,7 @@ pub use self::{
 
 /// Target block size before compression.
 const BLOCK_BYTES: usize = 1024 * 1024;
-/// Longest accepted record in bytes, which also bounds the block.
+/// Maximum record size in bytes. This also bounds the block size.
 const MAX_RECORD: usize = 64 * 1024 * 1024;
 const ZSTD_LEVEL: i32 = 1;
 const BLOCK_TAG: u8 = b'B';
@@ -50,11 +50,11 @@ pub struct SnapshotHeader {
     pub last_log_id: Option<LogPosition>,
     /// The entry that set `membership`.
     pub membership_log_id: Option<LogPosition>,
-    /// Members of the cluster at that point.
+    /// The cluster membership at the time of the snapshot.
     pub membership: MembershipV1,
     /// Format level of the state.
     pub format_level: u32,
-    /// Number of records per section, in the order of the sections.
+    /// Number of records per section, in file order.
     pub counts: Vec<(u8, u64)>,
 }
 
@@ -208,7 +208,7 @@ impl SnapshotDir {
         let name = format!("{:020}-{:020}-{:020}.{EXTENSION}", id.index, id.term, id.node);
         let path = self.dir.join(name);
         fs::rename(&temporary.0, &path).map_err(io_error("rename", &path))?;
-        sync_dir(&self.dir).map_err(io_error("sync the directory of", &path))?;
+        sync_dir(&self.dir).map_err(io_error("sync the directory containing", &path))?;
         // On failure, pruning is retried after the next snapshot.
         if let Err(error) = self.prune() {
             tracing::warn!(error = %error, "failed to delete old snapshots");
@@ -268,7 +268,7 @@ pub struct SnapshotReceiver {
 }
 
 impl SnapshotReceiver {
-    /// Appends the next bytes of the file.
+    /// Appends a chunk to the file.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), SnapshotError> {
         Ok(self.file.write_all(chunk).map_err(io_error("write", &self.temporary.0))?)
     }

@@ -47,7 +47,7 @@ pub struct Counters {
 }
 
 impl State {
-    /// Applies a command of a batch that the leader stamped with `time`. Appends new history rows to `rows`.
+    /// Applies a command from a batch that the leader stamped with `time`. Appends new history rows to `rows`.
     pub fn apply(
         &mut self,
         time: UnixMillis,

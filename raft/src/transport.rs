@@ -26,9 +26,9 @@ pub(crate) use raft_network::{APPEND_TIMEOUT, Network};
 /// Maximum message size in bytes. Append requests are capped at 256 KiB and batches at 128 KiB, unless a single entry
 /// or command is larger.
 pub(crate) const MESSAGE_MAX: usize = 16 * 1024 * 1024;
-/// Flow control window of one stream; a batch must fit into it without waiting for the receiver.
+/// Per-stream flow control window. Must be large enough to send a batch without waiting for the receiver.
 pub(crate) const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
-/// Flow control window of one connection.
+/// Per-connection flow control window.
 pub(crate) const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 pub(crate) const SNAPSHOT_CHUNK_BYTES: usize = 256 * 1024;
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);

@@ -39,7 +39,7 @@ pub use self::{
 };
 pub(crate) use write_timing::{DiskActivity, latency_allowance};
 
-/// Size at which a segment is full, in bytes.
+/// Default segment rollover size, in bytes.
 pub const SEGMENT_BYTES: u64 = 16 * 1024 * 1024;
 const QUEUE_CAPACITY: usize = 1024;
 
@@ -73,7 +73,7 @@ pub struct WalConfig {
     pub dir: PathBuf,
     pub cluster: ClusterId,
     pub node: NodeId,
-    /// Size at which a segment is full, in bytes.
+    /// Segment rollover size, in bytes.
     pub segment_bytes: u64,
     /// Fault injection.
     pub before_sync: Option<SyncHook>,
@@ -142,7 +142,7 @@ pub struct Wal {
     requests: SyncSender<Request>,
     shared: Arc<Shared>,
     thread: Option<JoinHandle<()>>,
-    /// Held until the writer thread has ended.
+    /// Held until the writer thread has exited.
     _lock: File,
 }
 
@@ -212,7 +212,7 @@ impl Wal {
         Ok((Self { requests, shared, thread: Some(thread), _lock: lock }, contents))
     }
 
-    /// Appends entries after the last one.
+    /// Appends entries to the end of the log.
     pub fn append(&self, entries: Vec<EntryRecord>, done: Completion) {
         self.send(Request::Append { entries, done });
     }
@@ -260,7 +260,7 @@ impl Drop for Wal {
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
-            tracing::error!("the writer thread of the write-ahead log panicked");
+            tracing::error!("the write-ahead log writer thread panicked");
         }
     }
 }

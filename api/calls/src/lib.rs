@@ -1,7 +1,7 @@
 //! API endpoints: the LinOTP API, the privacyIDEA API and Tessera's own.
 //!
-//! A handler parses parameters, runs a request on the node and renders the result; it decides nothing about tokens or
-//! users. Each API lists its endpoints in its `routes` module.
+//! Handlers parse parameters, run a request on the node and render the result; they contain no business logic.
+//! Each API lists its endpoints in its `routes` module.
 
 mod linotp;
 mod privacyidea;

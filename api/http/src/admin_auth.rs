@@ -192,7 +192,7 @@ pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool
 /// Audits a denied request and builds its reply.
 pub(crate) async fn deny(call: &Call, denied: AccessError, errors: HttpErrors<'_>) -> Reply {
     let (refusal, status) = match denied {
-        AccessError::Run(error) => return error::run_error(&error),
+        AccessError::Run(error) => return error::reply_for_run_error(&error),
         AccessError::MetricsForbidden => return plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN),
         AccessError::NotAuthenticated if call.caller.action.starts_with("userservice/") => {
             (Refusal::NoSession, StatusCode::UNAUTHORIZED)
@@ -207,7 +207,7 @@ pub(crate) async fn deny(call: &Call, denied: AccessError, errors: HttpErrors<'_
     };
     let serial = call.params.text("serial").unwrap_or_default().to_owned();
     match call.run(RejectedRequest { refusal: refusal.clone(), serial, user: call.audited_user() }).await {
-        Err(Failure::Run(error)) => error::run_error(&error),
+        Err(Failure::Run(error)) => error::reply_for_run_error(&error),
         Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
             errors.reply(&refusal, 1, Some(status))
         }

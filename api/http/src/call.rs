@@ -35,7 +35,7 @@ pub struct Call {
     pub shared: Arc<SharedState>,
     pub params: Params,
     pub headers: HeaderMap,
-    /// The other end of the connection, which may be a proxy.
+    /// The peer address, which may belong to a proxy.
     pub peer: IpAddr,
     pub caller: Caller,
     /// The administrator's session, on admin endpoints.
@@ -148,7 +148,7 @@ impl Call {
             "the route table declares a different permission: {}",
             self.caller.action
         );
-        debug_assert!(self.access.is_administrative(), "this path has no limit on writes");
+        debug_assert!(self.access.is_administrative(), "this path has no write rate limit");
         let listed = self.shared.node.run_list(request, self.caller.clone()).await;
         let (reply, pinned) = listed.map_err(Failure::Run)?;
         Ok((reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })?, pinned))

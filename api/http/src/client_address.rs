@@ -52,7 +52,7 @@ impl Network {
 /// The inputs used to determine the client's address.
 #[derive(Clone, Copy, Debug)]
 pub struct AddressSources<'a> {
-    /// The other end of the connection.
+    /// The connection's peer address.
     pub peer: IpAddr,
     pub headers: &'a HeaderMap,
     /// The `client` parameter, if the node honours it.
@@ -94,7 +94,7 @@ impl<'a> AddressSources<'a> {
         self.headers.get_all(name).iter().filter_map(|line| line.to_str().ok()).collect()
     }
 
-    /// Returns the client in `X-Forwarded-For`.
+    /// Returns the client address from `X-Forwarded-For`.
     fn forwarded_for(self, proxies: &[Network]) -> Option<IpAddr> {
         let lines = self.header_values(&X_FORWARDED_FOR);
         last_untrusted_hop(
@@ -103,7 +103,7 @@ impl<'a> AddressSources<'a> {
         )
     }
 
-    /// Returns the client in the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
+    /// Returns the client address from the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
     fn forwarded(self, proxies: &[Network]) -> Option<IpAddr> {
         let lines = self.header_values(&FORWARDED);
         let pairs = lines.iter().flat_map(|line| line.split([',', ';'])).filter_map(|pair| {

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The shape of a reply is derived from the type that is serialized (`#[derive(Serialize, JsonSchema)]`). A debug build
-//! panics when a handler reads a parameter that its description does not name.
+//! panics when a handler reads an undocumented parameter.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
@@ -212,7 +212,7 @@ pub const fn bare_with_media_type<T: JsonSchema>(media: &'static str) -> Content
 /// Parameters that select a user.
 pub const USER: &[Param] = &[
     optional("user", Text, "username; `name@realm` is split unless `realm` is given"),
-    optional("realm", Text, "the user's realm; the default realm if omitted"),
+    optional("realm", Text, "the user's realm; omit for the default realm"),
     optional("resConf", Text, "restrict the lookup to this resolver"),
 ];
 
@@ -239,7 +239,7 @@ pub const PAGE: &[Param] = &[
 pub const QR: &[Param] = &[
     optional("qr", Text, "`png` for an image; `html`, `img` or `embed` for HTML that contains it"),
     optional("width", Number, "width of the image in HTML"),
-    optional("alt", Text, "alternative text of the image in HTML"),
+    optional("alt", Text, "alt text for the image in HTML output"),
 ];
 
 /// A value without a fixed schema.

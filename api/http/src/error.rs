@@ -7,7 +7,7 @@ use tessera_node::RunError;
 use crate::params::DecodeError;
 use crate::reply::{self, Reply, ReplyOutcome, error_page, plain_page};
 
-/// The code for errors that have no specific one.
+/// The fallback for errors without a specific code.
 pub const GENERIC_CODE: i32 = -311;
 
 /// Returns LinOTP's error code for a refusal.
@@ -104,7 +104,7 @@ impl Failure {
 }
 
 /// Builds the reply for a request that could not be run. The body is empty so that it cannot look like a rejection.
-pub fn run_error(error: &RunError) -> Reply {
+pub fn reply_for_run_error(error: &RunError) -> Reply {
     match error {
         RunError::Busy => Reply::busy(),
         RunError::Unavailable | RunError::OutcomeUnknown => Reply::unavailable(),

@@ -21,6 +21,7 @@ pub mod dispatch;
 pub mod endpoint;
 pub mod endpoint_doc;
 pub mod error;
+mod https_certificate;
 pub mod language;
 pub mod metrics;
 pub mod page_request;

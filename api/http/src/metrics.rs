@@ -15,7 +15,7 @@ use self::radius_drops::DropTracker;
 use crate::rate_limit::LimitKey;
 use crate::reply::ReplyOutcome;
 
-/// Bucket bounds of the request duration in seconds.
+/// Histogram buckets for request duration, in seconds.
 const BUCKETS: [f64; 14] =
     [0.000_5, 0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
 

@@ -14,7 +14,7 @@ use crate::request_id::RequestId;
 /// The home page of the self-service portal.
 pub(crate) const PORTAL: &str = "/selfservice/";
 
-/// The cookie with the chosen language.
+/// The cookie that stores the selected language.
 pub const LANGUAGE_COOKIE: &str = "tessera_language";
 
 /// Renders error pages. The web UI supplies the functions, because this crate has no templates.

@@ -34,7 +34,7 @@ enum Value {
 /// Parameters that the pipeline handles for every endpoint.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct ControlParams {
-    /// The HTTP status that the client wants on errors.
+    /// The HTTP status to use for errors, as requested by the client.
     pub httperror: Option<String>,
     /// The client's address according to a trusted caller.
     pub client: Option<String>,

@@ -41,7 +41,7 @@ const LOG_TARGET: &str = "tessera_api::call";
 
 static IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
-/// Longest `Idempotency-Key` in bytes.
+/// The maximum length of an `Idempotency-Key`, in bytes.
 const IDEMPOTENCY_KEY_MAX: usize = 128;
 
 const INVALID_IDEMPOTENCY_KEY: &str = "The Idempotency-Key header must be 1 to 128 visible ASCII characters.";
@@ -56,7 +56,7 @@ pub struct Route {
     pub handler: Handler,
 }
 
-/// Serves one request, which came over a connection from `peer`.
+/// Serves a single request from `peer`.
 pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body>) -> Response {
     let Route { shared, endpoint, .. } = &*route;
     let id = RequestId::from_headers(request.headers());

@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-/// Section 2.2: the twelve bytes that start version 2.
+/// The 12-byte signature that starts a version 2 header (section 2.2).
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
 /// Section 2.1: the maximum length of a version 1 line, including CRLF.
 const LINE_BYTES_MAX: usize = 107;
@@ -26,7 +26,7 @@ pub enum Origin {
 /// Reads the header without consuming any bytes after it.
 ///
 /// # Errors
-/// If the connection fails or starts with anything else.
+/// Fails on I/O errors or if the stream does not start with a valid header.
 pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Origin> {
     let mut header = vec![0_u8; SIGNATURE.len()];
     stream.read_exact(&mut header).await?;
@@ -127,7 +127,7 @@ mod tests {
         assert_eq!(parse(&[b"PROXY TCP4 ".as_slice(), &[b'1'; 200], b"\r\n"].concat()).await, None);
     }
 
-    /// Section 2.2, with an extension after the addresses.
+    /// Parses a version 2 header (section 2.2) with an extension after the addresses.
     #[tokio::test]
     async fn parses_v2_headers() {
         let v4 = [192_u8, 0, 2, 1, 192, 0, 2, 9, 0xdc, 0x04, 0x01, 0xbb];

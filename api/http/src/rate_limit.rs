@@ -87,7 +87,7 @@ pub fn allows_guessing(path: &str) -> bool {
         || is_selfservice_credential_path(path)
 }
 
-/// Returns true if administrators sign in at a path.
+/// Returns true if the path is an administrator login endpoint.
 pub(crate) fn is_admin_login(path: &str) -> bool {
     matches!(path, "/admin/login" | "/admin/getsession" | "/manage/login" | "/privacyidea/auth")
 }
@@ -251,7 +251,7 @@ impl FailureLimiter {
         })
     }
 
-    /// Counts a failure against all keys. `subjects` are the users and tokens that the request concerned.
+    /// Counts a failure against all keys. `subjects` are the users and tokens involved in the request.
     pub fn record_failure(&self, keys: &[LimitKey], subjects: &[LimitKey]) {
         self.record_failure_at(keys, subjects, self.now());
     }

@@ -39,7 +39,7 @@ pub use self::paged_list::{Page, list_with_detail};
 pub use self::qr::{QrFormat, image_tag, png_uri, qr_reply, svg_uri};
 pub use self::xml::{xml_failure, xml_success};
 
-/// The product and version in replies. Clients reject a server without `LinOTP <digits>.`.
+/// The product and version string in replies. Clients require it to contain `LinOTP <digits>.`.
 pub const PRODUCT: &str = concat!("LinOTP 4.0.0 (Tessera ", env!("CARGO_PKG_VERSION"), ")");
 /// The LinOTP API version that Tessera implements.
 pub const VERSION_NUMBER: &str = "4.0.0";
@@ -81,7 +81,7 @@ pub enum ReplyOutcome {
     Rejected,
     /// Failed with an error code, or malformed.
     Refused,
-    /// The cluster could not serve it.
+    /// The cluster could not serve the request.
     Unavailable,
 }
 

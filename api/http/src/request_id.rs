@@ -11,7 +11,7 @@ use http::header::{HeaderName, HeaderValue};
 /// Carries the ID in both requests and replies.
 pub(crate) const HEADER: HeaderName = HeaderName::from_static("x-request-id");
 
-/// The longest id accepted from a client.
+/// The maximum length of a client-supplied ID.
 const LENGTH_MAX: usize = 64;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

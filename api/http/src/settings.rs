@@ -8,15 +8,15 @@ use crate::auth::lifetime::Lifetime;
 use crate::client_address::Network;
 use crate::rate_limit::Limits;
 
-/// The largest body of an ordinary call, in bytes.
+/// The maximum body size of a non-upload request, in bytes.
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 
-/// Settings of the web API.
+/// HTTP API settings.
 #[derive(Clone, Debug)]
 pub struct ApiSettings {
     /// Proxies whose `X-Forwarded-For` is trusted (`TRUSTED_PROXIES`).
     pub trusted_proxies: Vec<Network>,
-    /// Whether parameter `client` may replace the address for the callers named in `mayOverwriteClient`
+    /// Whether callers listed in `mayOverwriteClient` may override the address with the `client` parameter
     /// (`GET_CLIENT_ADDRESS_FROM_POST_DATA`).
     pub client_from_parameter: bool,
     /// Whether cookies have the `Secure` attribute (`SESSION_COOKIE_SECURE`).
@@ -25,7 +25,7 @@ pub struct ApiSettings {
     pub cookie_session: bool,
     /// How long a session is valid (`JWT_ACCESS_TOKEN_EXPIRES`); zero means forever.
     pub session_lifetime: Duration,
-    /// How long after the sign-in a session ends, however often it is renewed.
+    /// The maximum session lifetime from sign-in, regardless of renewals.
     pub session_max_lifetime: Duration,
     /// Sessions are renewed this long before they expire (`JWT_ACCESS_TOKEN_REFRESH`); zero disables renewal.
     pub session_refresh: Duration,

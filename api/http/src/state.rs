@@ -1,4 +1,4 @@
-//! The state that all requests of a node share.
+//! State shared by all requests on a node.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ const IMPORTS_MAX: usize = 2;
 /// With less memory than this, only one import runs at a time.
 const PARALLEL_IMPORT_MEMORY: usize = 2 * 1024 * 1024 * 1024;
 
-/// How long an import waits for another one to end.
+/// How long an import waits for another one to finish.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub struct SharedState {

@@ -16,7 +16,7 @@ const MIB: usize = 1024 * 1024;
 const BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 /// Uploads may use 1/16 of memory: a file is copied once, and its parsed contents may be several times larger.
 const MEMORY_DIVISOR: usize = 16;
-/// The minimum budget, however little memory there is.
+/// The minimum budget, regardless of available memory.
 const BYTES_MIN: usize = 16 * MIB;
 /// How long an upload waits for memory.
 const RESERVE_TIMEOUT: Duration = Duration::from_secs(8);
@@ -24,7 +24,7 @@ const RESERVE_TIMEOUT: Duration = Duration::from_secs(8);
 /// This node's upload memory budget.
 #[derive(Debug)]
 pub struct UploadBudget {
-    /// A permit for each MiB.
+    /// One permit per MiB.
     free: Arc<Semaphore>,
     bytes: usize,
     timeout: Duration,

@@ -1,4 +1,4 @@
-//! Searches of the audit log.
+//! Audit log search.
 
 pub mod filter;
 pub mod labels;

@@ -26,13 +26,13 @@ pub enum Object {
     Cluster,
 }
 
-/// A finding in one language.
+/// A localised finding.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Description {
     pub object: Object,
-    /// The names of the objects; may be empty.
+    /// The names of the affected objects; may be empty.
     pub names: Vec<String>,
-    /// The problem.
+    /// A description of the problem.
     pub message: String,
     /// The recommended fix.
     pub fix: String,

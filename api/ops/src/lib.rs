@@ -1,4 +1,4 @@
-//! Operations that both the API (`tessera-api-calls`) and the web UI (`tessera-api-web`) offer.
+//! Operations shared by the API (`tessera-api-calls`) and the web UI (`tessera-api-web`).
 
 #![allow(
     missing_debug_implementations,

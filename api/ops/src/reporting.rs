@@ -1,4 +1,4 @@
-//! Reads and deletes reports of token counts.
+//! Reads and deletes token count reports.
 
 mod reader;
 pub mod trend;

@@ -70,7 +70,7 @@ impl Radius {
         drain_timeout: Duration,
         serving: watch::Receiver<ServerState>,
     ) -> BoxFuture<'static, ()> {
-        // Boxed, so that the server is compiled in this crate and not in the caller's, which is optimised less.
+        // Boxed so that the server is compiled in this crate rather than in the caller's less optimised one.
         Box::pin(self.run(drain_timeout, serving))
     }
 

@@ -29,7 +29,7 @@ fn settings(client_refusals: u64, user_refusals: u64) -> ApiSettings {
     }
 }
 
-/// Alice has the token `H1`, and Bob none. Both have the password `demo`.
+/// Gives Alice the token `H1`; Bob has no token. Both use the password `demo`.
 async fn set_up(server: &Server) -> Admin<'_> {
     let file = server.dir.path().join("passwd");
     let users = std::fs::read_to_string(&file).unwrap().replace(":x:", &format!(":{HASH}:"));

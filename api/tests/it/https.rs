@@ -1,4 +1,4 @@
-//! HTTPS as independent clients see it: curl and openssl.
+//! HTTPS tests using third-party clients: curl and openssl.
 
 use std::process::{Command, Output, Stdio};
 
@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use crate::server::{OTPS, Server};
 use crate::tools::require;
 
-/// Runs a program with nothing on its standard input.
+/// Runs a program with empty stdin.
 async fn run(program: &'static str, arguments: Vec<String>) -> Output {
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null());

@@ -23,7 +23,7 @@ const MULTI_NODE_ONLY: [(&str, &[&str]); 1] = [("tessera_raft_follower_lag_entri
 const BEGIN: &str = "<!-- metrics: written by the test `api/tests/it/metrics.rs` -->\n";
 const END: &str = "<!-- end of metrics -->";
 
-/// A metric as `/metrics` shows it.
+/// A metric parsed from `/metrics`.
 #[derive(Debug, Default)]
 struct Family {
     kind: String,

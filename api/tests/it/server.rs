@@ -14,7 +14,7 @@ use tessera_node::{Node, NodeConfig, tls};
 
 pub(crate) const ADMIN: &str = "admin";
 pub(crate) const PASSWORD: &str = "correct horse";
-/// The seed of RFC 4226 appendix D, and its first OTPs.
+/// The test seed from RFC 4226 appendix D and its first few OTPs.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
 pub(crate) const OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
@@ -129,12 +129,12 @@ impl ClusterSecrets {
     }
 }
 
-/// Fields of a passwd file (passwd(5)); the GECOS field has LinOTP's order.
+/// A sample passwd(5) file. The GECOS subfields are in the order that LinOTP expects.
 const PASSWD: &str = "alice:x:1001:1001:Alice Adams,Room 1,+49-1,+49-2,alice@example.com:/home/alice:/bin/sh\n\
     bob:x:1002:1002:Bob Brown,Room 2,+49-3,+49-4,bob@example.com:/home/bob:/bin/sh\n";
 
 impl Server {
-    /// Starts a node and waits until it can serve.
+    /// Starts a node and waits until it is ready.
     pub(crate) async fn start() -> Self {
         Self::with(ApiSettings::default()).await
     }
@@ -166,7 +166,6 @@ impl Server {
         Self { router, node, dir }
     }
 
-    /// Waits until the node can serve.
     pub(crate) async fn wait_until_ready(&self) {
         let begin = Instant::now();
         while let Err(problem) = self.node.readiness() {
@@ -195,19 +194,19 @@ impl Server {
         self.send(form_request(path).body(Body::from(form.to_owned())).unwrap()).await
     }
 
-    /// Logs the first administrator in.
+    /// Logs in as the first administrator.
     pub(crate) async fn admin(&self) -> Admin<'_> {
         self.login(ADMIN, &PASSWORD.replace(' ', "+")).await
     }
 
-    /// Logs the first administrator in and creates [`Self::realm`].
+    /// Logs in as the first administrator and creates [`Self::realm`].
     pub(crate) async fn admin_with_realm(&self) -> Admin<'_> {
         let admin = self.admin().await;
         self.realm(&admin).await;
         admin
     }
 
-    /// Logs an administrator in; both arguments must be form-encoded.
+    /// Logs in as an administrator; both arguments must be form-encoded.
     pub(crate) async fn login(&self, user: &str, password: &str) -> Admin<'_> {
         let form = format!("username={user}&password={password}");
         let answer = self.post("/admin/login", &form).await;
@@ -249,7 +248,7 @@ pub(crate) struct Admin<'a> {
 }
 
 impl Admin<'_> {
-    /// Returns this session on another node.
+    /// Returns a client that uses this session on another node.
     pub(crate) fn at<'a>(&self, server: &'a Server) -> Admin<'a> {
         Admin { server, token: self.token.clone(), csrf: self.csrf.clone() }
     }
@@ -273,7 +272,7 @@ impl Admin<'_> {
         self.server.send(request.body(Body::from(form.to_owned())).unwrap()).await
     }
 
-    /// Enrolls an HOTP token with the seed of RFC 4226.
+    /// Enrolls an HOTP token with the RFC 4226 test seed.
     pub(crate) async fn enroll(&self, serial: &str, extra: &str) {
         let form = format!("type=hmac&serial={serial}&otpkey={SEED}&{extra}");
         assert_eq!(self.post("/admin/init", &form).await.value(), true);

@@ -14,7 +14,7 @@ const GROUPS: &[(&str, &str)] = &[
     ("tessera-api-web", "admin"),
 ];
 
-/// Everything `tessera-core` may be linked with. Nothing here performs I/O, reads a clock or starts a thread.
+/// The crates that `tessera-core` may depend on. None of them performs I/O, reads a clock or starts a thread.
 /// `getrandom` with `libc` and `cfg-if` comes with a default feature of `aead` and is not called.
 const CORE_ALLOWED_DEPENDENCIES: &str = "\
     aead aes aes-gcm block-buffer block-padding cbc cfg-if cipher cmac cmov const-oid core_detect cpubits
@@ -39,7 +39,7 @@ fn cargo(arguments: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Returns the packages in the normal dependency tree of a package, down to a depth.
+/// Returns the packages in the normal dependency tree of a package, up to the given depth.
 fn dependency_tree(package: &str, depth: &str) -> BTreeSet<String> {
     let text = cargo(&["tree", "-p", package, "-e", "normal", "--prefix", "none", "--depth", depth]);
     text.lines().filter_map(|line| line.split_whitespace().next()).map(str::to_owned).collect()

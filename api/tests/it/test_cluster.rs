@@ -24,7 +24,7 @@ use tessera_test_ports::free_ports;
 
 use crate::server::{ClusterSecrets, Server, TEST_TIMEOUT};
 
-/// A cluster of three nodes in this process.
+/// An in-process three-node cluster.
 pub(crate) struct TestCluster {
     pub(crate) servers: Vec<Server>,
     /// The records right after bootstrap.
@@ -32,7 +32,7 @@ pub(crate) struct TestCluster {
 }
 
 impl TestCluster {
-    /// Starts a cluster and waits until all nodes can serve.
+    /// Starts a cluster and waits until all nodes are ready.
     pub(crate) async fn start() -> Self {
         let secrets = ClusterSecrets::new();
         let ports = [(); 3].map(|()| free_ports(1));
@@ -110,7 +110,7 @@ fn config(dir: &tempfile::TempDir, id: usize, ports: [u16; 3]) -> NodeConfig {
             "[[members]]\nid = {member}\ncluster = \"127.0.0.1:{port}\"\nhttp = \"http://127.0.0.1:{member}\"\n"
         );
     }
-    // Keeps a busy machine from holding an election in the middle of a case.
+    // Prevents spurious elections during a test case on a busy machine.
     let slow_timing = [("TESSERA_CLUSTER_TIMING", "wan")];
     let slow_timing = slow_timing.map(|(name, value)| (name.to_owned(), value.to_owned()));
     NodeConfig::parse(&text, dir.path(), slow_timing).unwrap_or_else(|problems| panic!("{problems:?}"))

@@ -89,7 +89,7 @@ pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
 mod tests {
     use super::*;
 
-    /// Keeps the assets of a first visit within 20 KB.
+    /// The assets loaded on a first visit must not exceed 20 KB.
     #[test]
     fn styles_and_scripts_are_small() {
         for asset in [&*STYLES, &*SCRIPTS] {

@@ -51,7 +51,7 @@ pub(crate) fn utc_seconds(text: &str) -> Option<u64> {
 mod tests {
     use super::*;
 
-    /// 2026-12-17 23:30 UTC is half past midnight of the next day in Berlin.
+    /// 2026-12-17 23:30 UTC is 00:30 the next day in Berlin.
     #[test]
     fn days_start_at_local_midnight() {
         let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();

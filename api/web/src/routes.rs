@@ -1,4 +1,4 @@
-//! The routes of all pages.
+//! Route table for the web UI.
 
 use tessera_api_http::endpoint::{Access, IN_HANDLER, Methods, SESSION, needs, needs_local};
 use tessera_api_http::router::RouteTable;
@@ -7,7 +7,7 @@ use tessera_core::policy::catalogue::{access, cluster};
 use crate::admin::cluster::{actions, add_node, backup, keys};
 use crate::{admin, assets, selfservice};
 
-/// Adds the pages of the admin UI and of the self-service portal.
+/// Registers the admin UI and self-service portal routes.
 pub fn routes(table: RouteTable) -> RouteTable {
     selfservice(admin(table))
 }

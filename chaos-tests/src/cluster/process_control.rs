@@ -18,7 +18,7 @@ const COMMIT_TIMEOUT_MS: &str = "60000";
 const CHECKPOINT_SECONDS: &str = "3";
 
 impl Cluster {
-    /// Kills nodes (SIGKILL) at the same instant and waits until their processes are gone.
+    /// Kills the given nodes simultaneously (SIGKILL) and waits for their processes to exit.
     pub async fn kill(&mut self, ids: &[u64]) -> Result<()> {
         let pids = self.pids(ids)?;
         ids.iter().for_each(|id| self.history.mark_down(*id));

@@ -51,7 +51,7 @@ impl ActiveFaults {
         cluster.launch(token.node)
     }
 
-    /// Heals everything, and waits until all nodes are ready. A node that joined is removed again.
+    /// Heals all faults, waits until all nodes are ready, and removes any node that joined in the meantime.
     pub async fn heal(self, cluster: &mut Cluster) -> Result<()> {
         cluster.network().heal();
         for (id, name) in self.switches {

@@ -62,7 +62,7 @@ pub fn violations(digests: &[NodeDigest]) -> Vec<String> {
     found
 }
 
-/// Returns true if all nodes can be compared, because they have the same checkpoint.
+/// Returns true if all nodes are at the same checkpoint and can therefore be compared.
 fn comparable(digests: &[NodeDigest], nodes: usize) -> bool {
     let mut positions: Vec<u64> = digests.iter().map(|digests| digests.checkpoint).collect();
     positions.dedup();

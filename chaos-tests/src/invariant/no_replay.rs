@@ -1,4 +1,4 @@
-//! An OTP is accepted at most once, however often and to whichever nodes it is sent.
+//! An OTP is accepted at most once, no matter how many times it is sent or which nodes receive it.
 //!
 //! This applies across all kills and restarts. Once an OTP is accepted, OTPs with lower counters must be rejected (RFC
 //! 4226 section 7.2). An attempt with an unknown outcome may have consumed its OTP, so that OTP may later be accepted

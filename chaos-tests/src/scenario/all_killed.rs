@@ -18,10 +18,10 @@ use crate::wait;
 
 const ROUNDS: usize = 3;
 
-/// Requests that must have been answered before the kill.
+/// Number of requests that must complete before the nodes are killed.
 const REQUESTS_BEFORE_KILL: usize = 300;
 
-/// Logins that must have been accepted before the kill.
+/// Number of logins that must be accepted before the nodes are killed.
 const LOGINS_BEFORE_KILL: usize = 60;
 
 pub async fn run() -> Result<ScenarioReport> {
@@ -80,7 +80,7 @@ async fn check_after_restart(
     let listing = invariant::liveness::check(node_clients, &format!("round-{round}"), rng).await?;
     let record = cluster.history().record();
     invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
-    // Send the last accepted OTP of every user again.
+    // Replay each user's last accepted OTP.
     let last = users.iter().filter_map(|token| {
         let accepted = before.attempts_of(&token.serial).filter(|one| one.outcome == Outcome::Accepted);
         Some((token, accepted.filter_map(crate::history::Attempt::counter).max()?))

@@ -37,7 +37,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     load::enroll_all(&node_clients, &tokens).await?;
     let mut users = TotpTokenPool { tokens: tokens.into_iter() };
 
-    // The next leader has a wrong clock, or had one a moment ago.
+    // The next leader's clock is skewed, or was until a moment ago.
     let leader = cluster.leader(&cluster_client).await?;
     let successor = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
     step_clock(cluster, successor, DAY)?;

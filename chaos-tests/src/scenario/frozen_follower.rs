@@ -1,4 +1,4 @@
-//! A follower is frozen for three seconds, more than two election timeouts, and resumes.
+//! Freezes a follower for three seconds (more than two election timeouts), then resumes it.
 //!
 //! Clients of the other nodes must be unaffected, and pre-vote must keep the follower from disrupting the leader
 //! (Ongaro's thesis, section 9.6).
@@ -18,7 +18,7 @@ use crate::wait;
 
 const FREEZE_DURATION: Duration = Duration::from_secs(3);
 
-/// Logins that must be accepted during each freeze.
+/// Number of logins that must be accepted during each freeze.
 const LOGINS_PER_FREEZE: usize = 50;
 
 pub async fn run() -> Result<ScenarioReport> {

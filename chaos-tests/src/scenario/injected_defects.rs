@@ -35,9 +35,9 @@ const ROUNDS: usize = 6;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Injected {
-    /// The scenario without the defect.
+    /// Control run without the defect.
     No,
-    /// The defect is in every node.
+    /// The defect is injected into every node.
     Yes,
 }
 

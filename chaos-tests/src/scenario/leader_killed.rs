@@ -1,7 +1,7 @@
-//! The same OTPs are sent to all three nodes at once while one leader after another is killed or frozen.
+//! Sends the same OTPs to all three nodes concurrently while successive leaders are killed or frozen.
 //!
-//! Every two to three seconds the leader is killed and restarted; or it is frozen for longer than an election takes and
-//! resumes believing that it still leads. Afterwards every OTP ever sent is sent again.
+//! Every two to three seconds, the leader is either killed and restarted, or frozen until after an election, so that it
+//! resumes as a stale leader. At the end, all OTPs are replayed.
 
 use std::time::Duration;
 
@@ -14,16 +14,16 @@ use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
-/// How many leaders are killed.
+/// Number of times to kill the leader.
 const KILLS: usize = 6;
 
-/// How many leaders are frozen.
+/// Number of times to freeze the leader.
 const FREEZES: usize = 4;
 
-/// Logins that must be accepted before each fault.
+/// Number of logins that must be accepted before each fault.
 const LOGINS_PER_ROUND: usize = 30;
 
-/// Clients, each with its own tokens.
+/// Number of clients, each with its own tokens.
 const CLIENTS: usize = 12;
 
 const TOKENS_PER_CLIENT: usize = 40;
@@ -74,7 +74,7 @@ async fn scenario(
     invariant::check_all(cluster.history(), &node_clients, rng).await
 }
 
-/// Kills or freezes the leader `rounds` times, each time after `logins_between` more logins were accepted.
+/// Kills or freezes the leader `rounds` times, waiting for `logins_between` successful logins before each round.
 pub(super) async fn disrupt_leaders(
     cluster: &mut Cluster,
     rng: &mut SeededRng,

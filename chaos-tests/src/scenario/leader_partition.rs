@@ -19,7 +19,7 @@ use crate::wait;
 const PARTITIONS: [Fault; 4] =
     [Fault::LeaderIsolated, Fault::LeaderOutboundCut, Fault::LeaderInboundCut, Fault::Bridge];
 
-/// Logins that must be accepted during each partition.
+/// Number of logins that must be accepted during each partition.
 const LOGINS_PER_PARTITION: usize = 30;
 
 pub async fn run(options: &Options) -> Result<ScenarioReport> {

@@ -1,4 +1,4 @@
-//! A cluster grows from one node to five and shrinks to three with the operator's commands, while clients log in.
+//! Uses the CLI to grow a cluster from one node to five and then shrink it to three, while clients log in.
 //!
 //! Along the way, an unsafe removal is rejected, leadership is transferred, the leader is removed and a node leaves.
 //! Finally the bootstrap node's disk is wiped. It must be rejected under its old ID, must not create a second cluster,
@@ -21,7 +21,7 @@ use crate::test_client::TestClient;
 use crate::wait;
 
 const TOKENS_PER_NODE: usize = 30;
-/// Logins between two steps, so that every step happens under load.
+/// Number of logins between steps, so that every step happens under load.
 const LOGINS_PER_STEP: usize = 30;
 
 pub async fn run() -> Result<ScenarioReport> {

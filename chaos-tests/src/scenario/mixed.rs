@@ -38,7 +38,7 @@ const SEQUENCE: [&[Fault]; 15] = [
     &[Fault::RollingRestart],
 ];
 
-/// Logins that must be accepted before each round, and after the last one.
+/// Number of logins that must be accepted before each round, and after the last one.
 const LOGINS_PER_ROUND: usize = 50;
 
 /// Default for `TESSERA_CHAOS_NODES`.
@@ -112,9 +112,9 @@ struct Tokens {
     contested: Vec<Token>,
     /// Tokens whose logins rotate across the nodes.
     regular: Vec<Token>,
-    /// Tokens that an attacker tries to guess.
+    /// Tokens whose OTPs an attacker tries to guess.
     guess_targets: Vec<Token>,
-    /// Time-based tokens, sent to all nodes at once.
+    /// TOTP tokens whose OTPs are sent to all nodes concurrently.
     totp: Vec<Token>,
 }
 

@@ -14,10 +14,10 @@ use crate::load::Load;
 use crate::push_app;
 use crate::scenario::{self, ScenarioReport};
 
-/// How many leaders are killed.
+/// Number of times to kill the leader.
 const KILLS: usize = 4;
 const PHONES: usize = 8;
-/// Logins that must be accepted before each kill.
+/// Number of logins that must be accepted before each kill.
 const LOGINS_PER_ROUND: usize = 5;
 
 pub async fn run() -> Result<ScenarioReport> {

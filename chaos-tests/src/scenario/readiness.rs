@@ -80,7 +80,7 @@ async fn wait_for_status_warning(
     .await
 }
 
-/// Of five nodes, the leader and one follower are cut off from the rest.
+/// Partitions the leader and one follower from the rest of a five-node cluster.
 pub async fn minority() -> Result<ScenarioReport> {
     scenario::run_with("minority", 5, &options(), async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;

@@ -24,7 +24,7 @@ pub async fn run() -> Result<ScenarioReport> {
     scenario::run("rolling_restart", 3, scenario).await
 }
 
-/// Restarts all nodes with a version that has the next format level.
+/// Restarts all nodes with a version that supports the next format level.
 pub async fn run_upgrading() -> Result<ScenarioReport> {
     let upgrade = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let observer = cluster.cluster_client().await?;

@@ -1,6 +1,6 @@
 //! Kills the leader while the other nodes' disks are too slow to persist a vote within the usual timeout.
 //!
-//! At least one node must report ready while logins can still wait out the election. After that, none may report ready.
+//! At least one node must report ready while the election is within the commit timeout. After that, none may do so.
 
 use std::time::{Duration, Instant};
 

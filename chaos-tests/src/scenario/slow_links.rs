@@ -1,4 +1,4 @@
-//! Links on which a replication request takes longer than a heartbeat interval.
+//! Tests links so slow that a replication request takes longer than the heartbeat interval.
 
 use std::time::{Duration, Instant};
 
@@ -50,7 +50,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             ready_serves::wait_until_serving(cluster, client, &mut tokens).await?;
         }
     }
-    // Administrative calls confirm the leadership first, and an election needs several round trips.
+    // Admin requests confirm leadership first, and an election needs several round trips.
     let leader = cluster.wait_leader().await?;
     cluster.kill(&[leader]).await?;
     let others: Vec<_> = node_clients.into_iter().filter(|client| client.node != Some(leader)).collect();

@@ -27,7 +27,7 @@ pub async fn run() -> Result<ScenarioReport> {
     run_rounds(environment::number("TESSERA_MESSAGE_ROUNDS", ROUNDS)).await
 }
 
-/// Like [`run`], with this many rounds.
+/// Like [`run`], but with the given number of rounds.
 pub async fn run_rounds(rounds: u64) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         scenario(cluster, rng, summary, rounds).await

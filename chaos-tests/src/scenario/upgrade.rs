@@ -1,4 +1,4 @@
-//! A rolling upgrade from a released binary, under load and without a failed login.
+//! Performs a rolling upgrade from a released binary under load. No login may fail.
 //!
 //! The old and new versions each take a turn as leader and send a snapshot to the other. Both binaries must be debug
 //! builds, because forcing a snapshot requires a fault switch.
@@ -62,7 +62,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
     scenario::run_with("upgrade", 3, &options, body).await
 }
 
-/// Keeps `follower` down until `leader` has purged the entries that it lacks.
+/// Keeps `follower` down until `leader` has purged the entries that the follower is missing.
 async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64) -> Result<()> {
     let leader_id = leader.to_string();
     // Retry, because openraft delays purging entries that are being replicated, and then no snapshot is needed.

@@ -1,4 +1,4 @@
-//! Nodes or their disks are frozen.
+//! Frozen nodes and hung disks.
 
 use tessera_chaos_tests::scenario::{frozen_follower, leader_killed, readiness};
 

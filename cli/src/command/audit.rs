@@ -282,7 +282,7 @@ mod tests {
 
     #[test]
     fn an_unsigned_audit_log_fails_verification() {
-        // Retention has removed the rows up to 10.
+        // Retention has removed rows 1 to 10.
         for (signed, result) in [(0, "NOT SIGNED"), (10, "NOT SIGNED"), (11, "good")] {
             let outcome = NodeResult { signed, ..outcome(None) };
             assert_eq!(

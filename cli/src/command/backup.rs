@@ -131,7 +131,7 @@ impl SecretOptions {
         } else {
             let content = file::read_secret(path, PASSPHRASE_BYTES_MAX)?;
             let text = std::str::from_utf8(&content)
-                .with_context(|| format!("{} is not UTF-8 text", path.display()))?;
+                .with_context(|| format!("{} is not valid UTF-8", path.display()))?;
             SecretText::from(trim_secret_line(text))
         };
         if text.expose().is_empty() {
@@ -259,7 +259,7 @@ impl Restore {
         }
         if restored.invalidated_keys > 0 {
             output::note(&format!(
-                "{} API keys were expired because they may have been revoked after the backup; see \
+                "{} API keys marked expired because they may have been revoked after the backup; see \
                  `tessera admin api-key list`.",
                 restored.invalidated_keys
             ));

@@ -49,7 +49,7 @@ impl Config {
         match self {
             Self::Get(Get { key: Some(key) }) => {
                 let Some(value) = client.config_entry(&key).await? else { anyhow::bail!("{key} is not set") };
-                // Keys and certificates have several lines.
+                // Keys and certificates span multiple lines.
                 output::results(format, value.split('\n'), &json!({ key: value }))?;
             }
             Self::Get(Get { key: None }) => {

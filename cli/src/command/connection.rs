@@ -119,7 +119,7 @@ impl Connection {
     /// Node URLs reported by a cluster are not considered. Otherwise one cluster could vouch for a server
     /// that then receives another cluster's password.
     pub(super) fn trusted_ca(&self) -> anyhow::Result<Option<String>> {
-        // An unusable session file must not stop commands that need no session.
+        // A broken session file must not block commands that do not need a session.
         self.explicit_ca_or(|| Self::sessions().ok()?.by_login_url(&self.url)?.ca.clone())
     }
 

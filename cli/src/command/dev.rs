@@ -111,7 +111,7 @@ async fn handle_early_signal(cause: &str, directory: &Directory, with_demo: bool
     Ok(false)
 }
 
-/// Waits until every node is ready, creates the demo, and prints how to use the cluster.
+/// Waits until every node is ready, creates the demo data, and prints usage instructions.
 async fn bring_up(directory: &mut Directory, children: &mut Children, with_demo: bool) -> anyhow::Result<()> {
     let client = Client::builder().urls(directory.urls()).build()?;
     wait_until_ready(&client, directory, children).await?;

@@ -19,7 +19,7 @@ use crate::output::{self, Format};
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long to wait for an unreachable cluster. Re-encryption continues without this command.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long the nodes may take to read a changed key file.
+/// How long to wait for the nodes to reload a modified key file.
 const KEY_LOAD_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Subcommand)]

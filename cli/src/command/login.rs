@@ -115,7 +115,7 @@ fn select_session(url: &str, connection: &Connection) -> anyhow::Result<()> {
 
 fn list(format: Format) -> anyhow::Result<()> {
     let sessions = Connection::sessions()?;
-    // Without a URL, the latest login's session is used.
+    // If no URL is given, use the most recent session.
     let last = sessions.for_urls(&[]).map(|saved| saved.urls.clone());
     let rows = sessions.all().map(|saved| (saved, last.as_ref() == Some(&saved.urls)));
     if format == Format::Json {

@@ -69,7 +69,7 @@ pub(super) fn read_secret(path: &str) -> anyhow::Result<Secret> {
     Ok(Secret::new(trim_secret_line(&read_text(path)?)))
 }
 
-/// Reads a text file that the user named.
+/// Reads a user-specified text file.
 pub(super) fn read_text(path: impl AsRef<Path>) -> anyhow::Result<String> {
     std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.as_ref().display()))
 }
@@ -104,11 +104,11 @@ pub(super) fn new_secret(description: &str) -> anyhow::Result<Secret> {
 pub(super) fn ask_yes_no(question: &str) -> anyhow::Result<bool> {
     output::question(&format!("{question} [y/N] "));
     let mut answer = String::new();
-    stdin().read_line(&mut answer).context("cannot read the answer")?;
+    stdin().read_line(&mut answer).context("cannot read the input")?;
     Ok(matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes"))
 }
 
-/// The `--yes` flag of commands that cannot be undone.
+/// The `--yes` flag for commands that cannot be undone.
 #[derive(Args, Clone, Copy, Debug, Default)]
 pub(super) struct Confirmation {
     /// Skip the confirmation prompt
@@ -137,7 +137,7 @@ impl Confirmation {
     }
 }
 
-/// Prompts until there is an answer. An empty answer selects `suggestion`, if there is one.
+/// Prompts until the user enters a value. Empty input selects `suggestion`, if there is one.
 pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
     loop {
         output::question(&if suggestion.is_empty() {
@@ -171,7 +171,7 @@ pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
     [hidden.special_codes[SpecialCodeIndex::VEOL], hidden.special_codes[SpecialCodeIndex::VEOL2]] =
         interrupt_chars;
     tcsetattr(stdin(), OptionalActions::Flush, &hidden).context("cannot disable terminal echo")?;
-    // Prompt only once echo is off: a fast answer would otherwise be displayed and then flushed.
+    // Disable echo before prompting; otherwise, input typed right away would be displayed and then discarded.
     output::question(&format!("{question}: "));
     let answer = read_hidden_line(interrupt_chars, code(SpecialCodeIndex::VSUSP));
     let restored = tcsetattr(stdin(), OptionalActions::Now, &original_mode);
@@ -189,7 +189,7 @@ fn read_hidden_line(interrupts: [u8; 2], suspend_char: u8) -> anyhow::Result<Sec
     loop {
         let chunk = match input.fill_buf() {
             Err(error) if error.kind() == ErrorKind::Interrupted => continue,
-            chunk => chunk.context("cannot read the answer")?,
+            chunk => chunk.context("cannot read the input")?,
         };
         let end = chunk.iter().position(|byte| *byte == b'\n' || interrupts(*byte));
         let length = end.map_or(chunk.len(), |end| end + 1);
@@ -200,7 +200,7 @@ fn read_hidden_line(interrupts: [u8; 2], suspend_char: u8) -> anyhow::Result<Sec
             return Err(Interrupted.into());
         }
         if end.is_some() || length == 0 {
-            let text = std::str::from_utf8(&line).context("the answer is not UTF-8 text")?;
+            let text = std::str::from_utf8(&line).context("the input is not valid UTF-8")?;
             return Ok(Secret::new(text.trim_end_matches(['\r', '\n'])));
         }
     }
@@ -208,7 +208,7 @@ fn read_hidden_line(interrupts: [u8; 2], suspend_char: u8) -> anyhow::Result<Sec
 
 fn line() -> anyhow::Result<String> {
     let mut line = String::new();
-    let length = stdin().lock().read_line(&mut line).context("cannot read the answer")?;
+    let length = stdin().lock().read_line(&mut line).context("cannot read the input")?;
     anyhow::ensure!(length > 0, "unexpected end of input");
     Ok(line)
 }

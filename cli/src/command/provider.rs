@@ -157,7 +157,7 @@ impl Name {
         match (found.pop(), found.is_empty()) {
             (Some(only), true) => Ok(only),
             (Some(_), false) => {
-                Err(UsageError(format!("several providers are named {}; select one with --type", self.name))
+                Err(UsageError(format!("multiple providers are named {}; select one with --type", self.name))
                     .into())
             }
             (None, _) => anyhow::bail!("there is no provider {}", self.name),

@@ -20,7 +20,7 @@ pub(crate) enum Realm {
     /// Delete a realm; its tokens are kept but removed from the realm.
     #[command(after_help = "Example:\n  tessera realm delete demo")]
     Delete(Delete),
-    /// Show, set or clear the default realm, used when a login names no realm.
+    /// Show, set or clear the default realm, used when a login does not specify one.
     #[command(
         after_help = "Examples:\n  tessera realm default\n  tessera realm default demo\n  tessera realm default --clear"
     )]
@@ -90,13 +90,13 @@ fn has_name(realm: &str, name: &str) -> bool {
     realm.to_lowercase() == name.trim().to_lowercase()
 }
 
-/// Builds the prompt for deleting a realm, including the number of its tokens visible to the administrator.
+/// Builds the prompt for deleting a realm, including the number of tokens that the administrator can see in it.
 async fn deletion_prompt(client: &Client, name: &str) -> anyhow::Result<String> {
     let tokens = match count_tokens(client, name).await {
         // Omit the count, to avoid revealing tokens that the administrator may not see.
         Ok(TokenCount { number: 0, .. }) | Err(ClientError::Api { .. }) => String::new(),
         Ok(TokenCount { number, all: false }) => {
-            format!(" At least {number} of its tokens will be removed from it.")
+            format!(" At least {number} tokens will be removed from it.")
         }
         Ok(TokenCount { number: 1, .. }) => " 1 token will be removed from it.".to_owned(),
         Ok(TokenCount { number, .. }) => format!(" {number} tokens will be removed from it."),

@@ -10,7 +10,7 @@ use super::timestamp::{Timestamp, format_for_output, format_minutes};
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
-#[command(after_help = "Counts are recorded only if a policy in scope `reporting` enables them:\n  \
+#[command(after_help = "Counts are recorded only if a policy in the `reporting` scope enables them:\n  \
     tessera policy set reports --scope reporting --action token_total --realm '*'")]
 pub(crate) enum Report {
     /// List recorded token counts.

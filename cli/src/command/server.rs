@@ -79,7 +79,7 @@ impl Server {
         }
         let runtime = builder.enable_all().thread_name("tessera-http").build()?;
         let result = runtime.block_on(serve(config, self.stop_with_parent));
-        // Do not wait for password hashing or user file reads in progress.
+        // Do not wait for in-progress password hashing or user file reads.
         runtime.shutdown_background();
         result
     }
@@ -230,7 +230,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     tracing::info!(reason = %reason.name(), "node is stopping");
     node.announce_shutdown();
     if let StopReason::Terminated = reason {
-        // The node keeps serving meanwhile, so clients do not notice the handover.
+        // The node keeps serving during the leadership transfer, so clients do not notice it.
         node.transfer_leadership().await;
         phase.send_replace(ServerState::Draining);
         signals.sleep_unless_signalled(drain).await;
@@ -332,7 +332,7 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
     })
 }
 
-/// Why a node stops.
+/// The reason for shutting down.
 enum StopReason {
     /// SIGTERM: drain clients before stopping.
     Terminated,

@@ -22,7 +22,7 @@ const BYTES_MAX: u64 = 4 * 1024 * 1024;
 pub(super) struct SavedSession {
     /// The servers given at login.
     pub(super) urls: Vec<String>,
-    /// The URLs that the cluster's nodes report. The session is valid there too.
+    /// Node URLs reported by the cluster. The session is also valid for these URLs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) nodes: Vec<String>,
     /// The CA certificates used at login, stored as PEM because their file may be deleted.
@@ -53,7 +53,7 @@ fn overlap(urls: &[String], others: &[String]) -> bool {
 /// The contents of the session file. The default session is at the top level for compatibility with version 0.1.0.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Sessions {
-    /// The latest login's session, which commands without a URL use.
+    /// The session from the most recent login, used when a command specifies no URL.
     #[serde(flatten)]
     current: Option<SavedSession>,
     /// Sessions for other clusters.
@@ -85,7 +85,7 @@ impl Sessions {
         self.all().filter_map(|saved| Some(saved.urls.first()?.as_str())).collect()
     }
 
-    /// The session, if there is exactly one.
+    /// Returns the session if there is exactly one.
     pub(super) fn only(&self) -> Option<&SavedSession> {
         let mut all = self.all();
         all.next().filter(|_| all.next().is_none())
@@ -196,7 +196,7 @@ fn store(path: &Path, sessions: &Sessions) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Locks the session file until the result is dropped. Returns `None` if locking is not possible.
+/// Locks the session file until the returned handle is dropped. Returns `None` if locking is not possible.
 fn lock(path: &Path) -> anyhow::Result<Option<File>> {
     let directory = path.parent().context("the session file has no parent directory")?;
     std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;

@@ -253,7 +253,7 @@ impl Token {
                 output::result(format, &format!("{serial} verified"), &json!({ "serial": serial }))
             }
             Self::Check(_) => {
-                Err(UsageError("check does not use an administrator session".to_owned()).into())
+                Err(UsageError("`check` does not use an administrator session".to_owned()).into())
             }
         }
     }
@@ -268,7 +268,7 @@ impl Check {
                     CheckRequest { realm: self.owner.realm, ..CheckRequest::user(login.as_str(), self.pass) };
                 client.check(&request).await?
             }
-            (None, None) => return Err(UsageError("check requires --owner or --serial".to_owned()).into()),
+            (None, None) => return Err(UsageError("`check` requires --owner or --serial".to_owned()).into()),
         };
         match verdict {
             Verdict::Accepted { .. } => output::result(format, "accepted", &json!({ "accepted": true })),

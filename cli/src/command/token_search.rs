@@ -74,7 +74,7 @@ fn contains_text(token: &TokenRow, needle: &str) -> bool {
     fields.iter().any(|text| text.to_lowercase().contains(needle))
 }
 
-/// Sorts tokens as the server does: by `column`, or by description by default.
+/// Sorts tokens as the server does: by `column`, defaulting to the description.
 pub(super) fn sort(tokens: &mut [TokenRow], column: Option<&str>, descending: bool) {
     tokens.sort_by_cached_key(|token| sort_key(token, column.unwrap_or("TokenDesc")));
     if descending {

@@ -148,7 +148,7 @@ fn changes_json(ImportedUsers { created, unchanged, modified, deleted }: &Import
     json!({ "created": created, "unchanged": unchanged, "modified": modified, "deleted": deleted })
 }
 
-/// Prints what an import would change, and the first users as the server parsed them.
+/// Prints what an import would change, and the first few users as parsed by the server.
 fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
     let UsersPreview { changes, first, .. } = preview;
     if format == Format::Json {

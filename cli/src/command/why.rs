@@ -93,7 +93,7 @@ fn print(diagnosis: &Diagnosis, code: Option<&str>) {
     output::table(&["SERIAL", "TYPE", "DESCRIPTION", "STATE"], rows);
 }
 
-/// Returns the diagnosis as one sentence, with the remedy.
+/// Summarises the diagnosis and the suggested fix in one sentence.
 fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
     let user_label = match diagnosis.realm.as_str() {
         "" => diagnosis.user.clone(),
@@ -117,16 +117,16 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
         }
         Reason::Unpaired => "the new token was never paired with a phone or security key; enroll it again",
         Reason::Disabled => "the token is disabled; enable it with `tessera token enable`",
-        Reason::TokenForbidden => "a policy in scope authorization denies this token",
+        Reason::TokenForbidden => "a policy in the authorization scope denies this token",
         Reason::OutOfScope => "the token's scope does not allow this kind of login",
         Reason::Corrupt => "the token's limits are corrupt; set them again with `tessera token limit`",
         Reason::NoToken => {
             "the user has no token in this realm; enroll one with `tessera token init --owner`"
         }
         Reason::UserForbidden => {
-            "no policy with the action 'authorize' allows the user to log in from this client"
+            "no policy with the 'authorize' action allows the user to log in from this client"
         }
-        Reason::Forwarded => return format!("logins of {user_label} are forwarded to another server"),
+        Reason::Forwarded => return format!("logins for {user_label} are forwarded to another server"),
         Reason::UnknownUser => "the user was not found in any of the realm's resolvers",
         Reason::AmbiguousUser => "several users in the realm have this login",
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
@@ -151,7 +151,7 @@ fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, code: Opt
     }
 }
 
-/// Returns the user's mistake and its remedy, if the reason code identifies one.
+/// Explains what went wrong and how to fix it, if the reason code indicates a user error.
 fn failure_hint(code: Option<&str>) -> &'static str {
     match code.and_then(FailureReason::from_code) {
         Some(FailureReason::WrongPin) => ": the PIN was wrong; set a new one with `tessera token set-pin`",

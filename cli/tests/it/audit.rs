@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::dev_cluster::DevCluster;
 use crate::support::{stderr, stdout, tessera};
 
-/// The Ed25519 key of RFC 8410 section 10.1.
+/// The Ed25519 key from RFC 8410 section 10.1.
 const OTHER_KEY: &str = "-----BEGIN PUBLIC KEY-----
 MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=
 -----END PUBLIC KEY-----

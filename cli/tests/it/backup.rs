@@ -1,4 +1,4 @@
-//! `tessera backup` end to end: a running cluster of three nodes, a file, and new clusters created from it.
+//! End-to-end tests of `tessera backup`: back up a running three-node cluster, then restore it into new clusters.
 
 use std::fs;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use crate::dev_cluster::{DevCluster, enroll, for_each_token, serial, try_login};
 
-/// Number of tokens: 200, or `TESSERA_BACKUP_TOKENS` for measurements.
+/// Returns the number of tokens to create: 200, unless overridden by `TESSERA_BACKUP_TOKENS` for benchmarking.
 fn tokens() -> usize {
     std::env::var("TESSERA_BACKUP_TOKENS").ok().and_then(|text| text.parse().ok()).unwrap_or(200)
 }

@@ -78,7 +78,7 @@ fn a_configuration_made_with_the_documented_commands_is_accepted() {
     assert!(output.status.success(), "{}", stderr(&output));
     assert!(stdout(&output).contains(&format!("node 1 of cluster {CLUSTER}")), "{}", stdout(&output));
 
-    // The certificate does not match another node ID, and existing files are never overwritten.
+    // The certificate is rejected for a different node ID, and existing files are never overwritten.
     std::fs::write(&config, text.replace("id = 1", "id = 2")).unwrap();
     let output = check(Path::new(&config));
     assert_eq!(output.status.code(), Some(1));

@@ -167,7 +167,7 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
     let url = format!("http://127.0.0.1:{http}");
     let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-    // Exactly as a user starts it: in a new directory, with the default timeouts.
+    // Start it as a user would: in a new directory, with the default timeouts.
     let mut dev = Dev::spawn(command(&directory, &options));
     let banner = dev.ready();
     assert!(banner.iter().any(|line| line.contains(&url)), "{banner:#?}");

@@ -1,4 +1,4 @@
-//! A development cluster with tokens, for testing operators' commands.
+//! A development cluster with tokens, for testing operator commands.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,7 +19,7 @@ pub(crate) const PIN: &str = "1234";
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
 const CONCURRENCY: usize = 8;
 
-/// A cluster in a directory, which can be stopped and restarted.
+/// A development cluster that can be stopped and restarted from its data directory.
 pub(crate) struct DevCluster {
     pub(crate) directory: PathBuf,
     pub(crate) urls: Vec<String>,
@@ -90,7 +90,7 @@ impl DevCluster {
         serde_json::from_str(&self.run_ok(&[arguments, &["--json"]].concat())).unwrap()
     }
 
-    /// Runs a command, expects it to fail and returns the message.
+    /// Runs a command, expects it to fail and returns the error message.
     #[track_caller]
     pub(crate) fn run_failing(&self, arguments: &[&str]) -> String {
         let output = self.output(arguments);

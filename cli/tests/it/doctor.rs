@@ -1,4 +1,4 @@
-//! `tessera doctor` against real nodes: following the printed fixes removes the findings.
+//! Runs `tessera doctor` against real nodes and checks that the suggested fixes resolve its findings.
 
 use std::process::Command;
 

@@ -35,7 +35,7 @@ impl Fixture {
         Self { temp, url: format!("http://127.0.0.1:{http}"), dev }
     }
 
-    /// Runs a command as the administrator, with this standard input.
+    /// Runs a command as the administrator, with the given standard input.
     fn run(&self, line: &str, input: &str) -> Output {
         let mut arguments: Vec<&str> = line.split(' ').collect();
         arguments.extend(["--url", &self.url, "--user", "admin", "--password", PASSWORD, TIMEOUT]);
@@ -62,7 +62,7 @@ impl Fixture {
         serde_json::from_str(&self.run_ok(&format!("{line} --json"), "")).unwrap()
     }
 
-    /// The exit code and message of a failing command.
+    /// Returns the exit code and error message of a failing command.
     #[track_caller]
     fn run_failing(&self, line: &str) -> (Option<i32>, String) {
         let output = self.run(line, "");

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use crate::dev_cluster::{DevCluster, UNANSWERED, enroll, otp, serial, try_login, wait_until};
 
 const TOKENS: usize = 300;
-/// Tokens left unused until after the rotation.
+/// Number of tokens left unused until after the rotation.
 const UNUSED_TOKENS: usize = 10;
 const TASKS: usize = 6;
 
@@ -67,7 +67,7 @@ fn separate_key_file(env: &mut DevCluster) {
     env.resume();
 }
 
-/// The rotation's progress is stored in the records, so any leader can continue it.
+/// Rotation progress is part of the replicated state, so any leader can resume it.
 #[test]
 fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
     let runtime = tokio::runtime::Runtime::new().unwrap();

@@ -50,7 +50,7 @@ fn send_request(port: u16, target: &str, key: &str) -> Reply {
     Reply { head, length: is_complete.then_some(length), end }
 }
 
-/// A process's peak memory since its start, or since the peak was reset.
+/// Returns a process's peak memory usage since startup or the last reset.
 fn peak_kib(pid: u64) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();

@@ -16,7 +16,7 @@ const UNRESPONSIVE: &str = "server is unresponsive";
 /// Long enough for a server to count as unresponsive, and much shorter than the node's timeout.
 const RESPONSE_DELAY: Duration = Duration::from_millis(1300);
 
-/// Starts a server that closes each connection after [`RESPONSE_DELAY`] without an answer; returns its URL.
+/// Starts a server that closes each connection after [`RESPONSE_DELAY`] without responding; returns its URL.
 fn unresponsive_server() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -28,7 +28,7 @@ fn unresponsive_server() -> String {
     url
 }
 
-/// Starts a node with this log format and returns two lines: one from the request's own task, and one from
+/// Starts a node with the given log format and returns two lines: one from the request's own task, and one from
 /// the task that calls an unresponsive server.
 fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
     let mut server = tessera(&["server", "--config", config]);

@@ -9,10 +9,10 @@ use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 
-/// The cluster's client id at this server, and the key they share.
+/// The client ID and shared API key that the cluster uses with this server.
 pub(crate) const CLIENT: &str = "87";
 pub(crate) const SECRET: &[u8] = b"of the validation server";
-/// The key's public identity.
+/// The YubiKey's public ID.
 pub(crate) const IDENTITY: &str = "vvincredible";
 
 const MODHEX: &str = "cbdefghijklnrtuv";

@@ -15,13 +15,13 @@ pub(crate) const OTPS: [&str; 6] = ["755224", "287082", "359152", "969429", "338
 pub(crate) const SECOND_SEED: &str = "AD8EABE235FC57C815B26CEF3709075580B44738";
 pub(crate) const SECOND_OTPS: [&str; 4] = ["870581", "793334", "088491", "013126"];
 
-/// Passwords `pw-<login>`, hashed by `openssl passwd -6`.
+/// Each user's password is `pw-<login>`, hashed with `openssl passwd -6`.
 pub(crate) const USERS: &str = "\
 hans:$6$tessera1$b4apwNmThwkcD4kxPrHX82DbcupxX1kLHEu1GOkDo.geeOOmFfk2Fm3MhYu9p1wcd9iiHcBzc0/8Bl5fKdZB8.:1:1:Hans H,,,,hans@example.org::
 eva:$6$tessera2$Wu4d0pdRGYOe.lwhwOx2kA6j8I8z9j31.I61.oqN/jfjDsbE6M4Ww/FGA/fWEiMO2b4urOY2XvZZbxD6tnLRa0:2:2:Eva E,,,,::
 ";
 
-/// A cluster with the realm r1, the users hans and eva, and hans's token H1 with the PIN 1234.
+/// A cluster with realm `r1` and users `hans` and `eva`. `hans` owns token `H1`, whose PIN is 1234.
 pub(crate) struct Fixture {
     pub(crate) cluster: DevCluster,
     pub(crate) clients: Vec<Client>,
@@ -114,7 +114,7 @@ impl Fixture {
         }
     }
 
-    /// Whether a token is active, and its fail counter, as seen by one node.
+    /// Returns a token's active flag and fail counter, as seen by one node.
     async fn token_state(&self, serial: &str, node: usize) -> (Value, Value) {
         let response =
             self.clients[node].call(Method::Get, "/admin/show", &[("serial", serial)]).await.unwrap();
@@ -187,7 +187,7 @@ async fn challenge_response(env: &mut Fixture) {
     env.delete_policy("P").await;
 }
 
-/// `state` is another name for `transactionid`.
+/// `state` is an alias for `transactionid`.
 async fn answer_by_state(env: &Fixture, id: &str) {
     env.check_with("hans", OTPS[0], &[("state", id)], true).await;
 }

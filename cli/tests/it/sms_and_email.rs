@@ -18,7 +18,7 @@ use crate::support::{ClosedPort, WAIT_LIMIT};
 use crate::tools::require;
 
 impl Fixture {
-    /// Replaces hans's token H1 with an SMS token that has the same seed, and gives the cluster this provider.
+    /// Replaces hans's token H1 with an SMS token that has the same seed, and configures the given provider.
     async fn with_sms(&self, class: &str, config: &serde_json::Value) {
         let config = config.to_string();
         let provider =
@@ -162,7 +162,7 @@ fn add_providers_via_cli(cluster: &DevCluster, port: u16) {
     let messages = cluster.run_ok(&mail.iter().map(String::as_str).collect::<Vec<_>>());
     assert_eq!(messages, "provider mail set\nprovider mail is reachable\n");
 
-    // Settings that are not given stay unchanged.
+    // Omitted settings are left unchanged.
     cluster.run_ok(&["provider", "add", "mail", "--seconds", "59", "--set", "EMAIL_SUBJECT=Code"]);
     let output = cluster.json(&["provider", "show", "mail"]);
     let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code"});
@@ -195,7 +195,7 @@ fn provider_flags_map_to_the_keys_of_each_class() {
         let flags =
             ["--server", &server.url(), "--account", "otp", "--from", "555", "--secret-file", &secret];
         cluster.run_ok(&[add, flags].concat());
-        // An update needs none of the flags again.
+        // The flags do not have to be repeated for an update.
         cluster.run_ok(&add);
         let output = cluster.json(&["provider", "show", &name]);
         assert_eq!(output["config"].pointer(key), Some(&json!(expected)), "{output}");

@@ -47,7 +47,7 @@ fn saves_the_ca_with_the_session(operator: &Operator<'_>, temp: &Path) {
     let ca = temp.join("ca.pem");
     std::fs::copy(temp.join("cluster/ca.pem"), &ca).unwrap();
     operator.run_ok(&["login", "--user", "admin", "--password", PASSWORD, "--ca", ca.to_str().unwrap()]);
-    // The CA certificates are saved, not the path of their file.
+    // The session stores the CA certificates themselves, not the file path.
     std::fs::remove_file(ca).unwrap();
     let saved = std::fs::read_to_string(operator.home.join("tessera/session.json")).unwrap();
     assert!(saved.contains("BEGIN CERTIFICATE"), "{saved}");

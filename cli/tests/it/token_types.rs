@@ -32,7 +32,7 @@ const OCRA: [(&str, &str); 10] = [
     ("88888888", "750600"),
     ("99999999", "294470"),
 ];
-/// A YubiKey's OTPs in the order it types them.
+/// A YubiKey's OTPs, in the order they were generated.
 const YUBIKEY: [&str; 8] = [
     "fcniufvgvjturjgvinhebbbertjnihit",
     "tbkfkdhnfjbjnkcbtbcckklhvgkljifu",
@@ -69,7 +69,7 @@ struct Device {
     wrong: &'static str,
     /// True for password tokens, which have no replay protection.
     allows_replay: bool,
-    /// The value used for the last login, and the transaction it answered.
+    /// The OTP and transaction ID used for the last login.
     last_login: Option<(Response, Option<String>)>,
 }
 

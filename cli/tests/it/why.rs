@@ -1,4 +1,4 @@
-//! `tessera why`, as the helpdesk uses it.
+//! Tests `tessera why` in typical helpdesk scenarios.
 
 use crate::dev_cluster::DevCluster;
 use crate::policies::{OTPS, SEED, USERS};

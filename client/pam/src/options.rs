@@ -1,4 +1,4 @@
-//! Parses the module's arguments: those of LinOTP's PAM modules, plus multiple URLs and a timeout.
+//! Parses the module's arguments. Supports the options of LinOTP's PAM modules, plus multiple URLs and a timeout.
 
 use std::ops::RangeInclusive;
 use std::path::PathBuf;

@@ -83,7 +83,7 @@ async fn a_page_past_the_end_is_an_error() {
     assert!(client.show_tokens(&request).await.is_err());
 }
 
-/// The owner is resolved as `/admin/remove` and similar calls resolve it, without a fallback.
+/// The owner is resolved the same way as in `/admin/remove` and similar calls, without a fallback.
 #[tokio::test]
 async fn selected_tokens_resolves_the_owner_like_a_write_call() {
     let (server, client) = mock_server(|_| page(&[])).await;

@@ -113,7 +113,7 @@ fn parse_target(settings: &Settings, key: &str, text: &str) -> Result<(Url, Http
         None => HttpAuth::Anonymous,
         Some((user, password)) if kind.eq_ignore_ascii_case("basic") => HttpAuth::Basic { user, password },
         Some((user, password)) if kind.eq_ignore_ascii_case("digest") => HttpAuth::Digest { user, password },
-        Some(_) => return Err(refused(format!("authentication type '{kind}' is neither basic nor digest"))),
+        Some(_) => return Err(refused(format!("authentication type must be basic or digest, not '{kind}'"))),
     };
     Ok((url, access))
 }
@@ -214,7 +214,7 @@ fn error_chain(error: reqwest::Error) -> String {
     messages.collect::<Vec<_>>().join(": ")
 }
 
-/// Sends an SMS as request parameters. Success depends on the configured reply patterns, not on the status code.
+/// Sends an SMS as request parameters. Success is determined by the configured reply patterns, not by the status code.
 ///
 /// Returns the reply.
 pub(super) async fn send_form(
@@ -366,7 +366,7 @@ pub(super) async fn place_voice_call(
         return Err(refused("twilioConfig is missing"));
     };
     if let Some(missing) = TWILIO_FIELDS.iter().find(|name| !twilio.contains_key(**name)) {
-        return Err(refused(format!("twilioConfig has no {missing}")));
+        return Err(refused(format!("twilioConfig is missing {missing}")));
     }
     let mut twilio = twilio.clone();
     twilio.entry("voice").or_insert_with(|| json!("alice"));

@@ -185,7 +185,7 @@ async fn mail_transaction(
     }
     if !source.is_ascii() {
         if !connection.server_info().supports_feature(Extension::EightBitMime) {
-            return Err(refused("the server does not accept non-ASCII e-mails"));
+            return Err(refused("the server does not accept non-ASCII messages"));
         }
         parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
     }
@@ -203,7 +203,7 @@ fn quit(mut connection: AsyncSmtpConnection) {
     tokio::spawn(async move { timeout(QUIT_TIMEOUT, connection.abort()).await });
 }
 
-/// Tests whether the server is reachable with the configured encryption and login.
+/// Tests whether the server is reachable with the configured encryption and credentials.
 async fn probe(settings: &Settings, names: &SettingNames) -> Result<(), ProviderError> {
     let mut connection = server(settings, names).await?.connect().await.map_err(refused)?;
     let is_connected = connection.test_connected().await;
@@ -260,7 +260,7 @@ pub(super) async fn send_plain(
     server(settings, &EMAIL).await?.submit(message.envelope(), &message.formatted()).await
 }
 
-/// Sends an SMS by e-mail: the gateway finds the number in the address, the subject or the text.
+/// Sends an SMS by e-mail: the gateway reads the phone number from the address, subject or body.
 pub(super) async fn send_sms(
     settings: &Settings,
     to: &str,

@@ -16,7 +16,7 @@ pub(super) async fn find(settings: &Settings, dir: Option<&Path>) -> Result<Opti
     })?;
     let unreadable = |error: std::io::Error| refused(error.to_string());
     let root = tokio::fs::canonicalize(dir).await.map_err(unreadable)?;
-    // Resolves links and `..`.
+    // Resolves symlinks and `..`.
     let path = tokio::fs::canonicalize(root.join(name.trim_start_matches('/'))).await.map_err(unreadable)?;
     if !path.starts_with(&root) {
         return Err(refused("the file is outside the template directory".to_owned()));

@@ -86,7 +86,7 @@ fn parts(coding: u8, text: &[u8]) -> Vec<&[u8]> {
 /// Appends a NUL-terminated string.
 fn put_c_string(body: &mut Vec<u8>, text: &str) -> Result<(), ProviderError> {
     if text.contains('\0') {
-        return Err(refused("a setting contains a zero byte"));
+        return Err(refused("a setting contains a NUL byte"));
     }
     body.extend_from_slice(text.as_bytes());
     body.push(0);

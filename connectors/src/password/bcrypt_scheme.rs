@@ -1,4 +1,4 @@
-//! bcrypt (`$2a$`, `$2b$`, `$2y$`), and the variants of passlib and of `WordPress` since 6.8, which first hash the
+//! bcrypt (`$2a$`, `$2b$`, `$2y$`), and the variants used by passlib and `WordPress` 6.8+, which first hash the
 //! password to a fixed length.
 
 use data_encoding::BASE64;

@@ -1,6 +1,6 @@
-//! The base-64 notation of `crypt(3)`: alphabet `./0-9A-Za-z`, no padding.
+//! The Base64 variant used by `crypt(3)`: alphabet `./0-9A-Za-z`, no padding.
 
-/// The digits in the order of their values.
+/// The digits in ascending order.
 const ALPHABET: &[u8; 64] = b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 /// Returns true if `byte` is one of the 64 digits.
@@ -8,7 +8,7 @@ pub(super) const fn is_digit(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'/')
 }
 
-/// Value of a digit, 0 to 63.
+/// Returns a digit's value (0 to 63).
 pub(super) fn value(digit: u8) -> Option<u8> {
     ALPHABET.iter().position(|&candidate| candidate == digit).and_then(|index| u8::try_from(index).ok())
 }

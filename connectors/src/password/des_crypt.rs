@@ -1,9 +1,9 @@
-//! DES crypt, the traditional scheme of `crypt(3)`: two characters of salt, eleven of checksum.
+//! DES crypt, the traditional `crypt(3)` scheme: two characters of salt, eleven of checksum.
 //!
 //! BSDi's extended format is `_`, four characters each of rounds and salt, and eleven of checksum. It uses the whole
 //! password instead of the first eight characters.
 //!
-//! The cipher is DES (FIPS 46-3) with one change: the salt exchanges bits of the expansion. A zero block is
+//! The cipher is DES (FIPS 46-3) with one change: the salt swaps bits in the expansion. A zero block is
 //! encrypted 25 times under the password. Bits are numbered as in the standard, 1 being the most significant.
 
 use super::{ROUNDS_MAX, UnusableHash, crypt64};
@@ -88,18 +88,18 @@ const S_BOXES: [[u8; 64]; 8] = [
     ],
 ];
 
-/// Returns true if `stored` has the shape of this scheme: 13 digits of the `crypt(3)` alphabet.
+/// Returns true if `stored` looks like a DES crypt hash: 13 characters from the `crypt(3)` alphabet.
 pub(super) fn recognizes(stored: &str) -> bool {
     stored.len() == HASH_LENGTH && stored.bytes().all(crypt64::is_digit)
 }
 
-/// Returns true if `stored` has the shape of the extended scheme.
+/// Returns true if `stored` looks like an extended DES crypt hash.
 pub(super) fn recognizes_extended(stored: &str) -> bool {
     stored.len() == EXTENDED_LENGTH
         && stored.strip_prefix(EXTENDED_MARKER).is_some_and(|rest| rest.bytes().all(crypt64::is_digit))
 }
 
-/// Hashes `password` with the rounds and salt at the start of `stored`, a hash of the extended scheme.
+/// Hashes `password` with the rounds and salt at the start of `stored`, a hash in the extended format.
 pub(super) fn hash_extended_with_stored_params(
     stored: &str,
     password: &[u8],
@@ -147,7 +147,7 @@ fn decode_digits(digits: &str) -> Option<u64> {
         .try_fold(0_u64, |number, digit| crypt64::value(digit).map(|value| (number << 6) | u64::from(value)))
 }
 
-/// Returns the bits of the upper half of the expansion that the salt exchanges with the lower half.
+/// Returns the bits of the upper half of the expansion that the salt swaps with the lower half.
 ///
 /// Bit `k` of the salt, counted from the lowest bit of its first character, selects bit `k + 1` of the expansion.
 fn salt_mask(salt: &str) -> Option<u64> {
@@ -172,7 +172,7 @@ fn key_schedule(key: u64) -> [u64; 16] {
     })
 }
 
-/// One DES encryption with salted expansion.
+/// Encrypts one block with DES, using the salted expansion.
 fn encrypt(block: u64, round_keys: &[u64; 16], exchange: u64) -> u64 {
     let permuted = permute(block, 64, &INITIAL_PERMUTATION);
     let (left, right) =

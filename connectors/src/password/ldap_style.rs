@@ -17,7 +17,7 @@ pub(super) fn split(stored: &str) -> Option<(&str, &str)> {
     stored.strip_prefix('{')?.split_once('}')
 }
 
-/// Returns whether passwords of this scheme can be checked.
+/// Returns whether the scheme is supported.
 pub(super) fn is_known(scheme: &str) -> bool {
     ["CRYPT", "SHA", "SSHA", "MD5", "SMD5", "PKCS5S2"].iter().any(|known| scheme.eq_ignore_ascii_case(known))
 }

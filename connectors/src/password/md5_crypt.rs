@@ -1,4 +1,4 @@
-//! md5-crypt (`$1$salt$checksum`), the scheme of FreeBSD 2 and of glibc.
+//! md5-crypt (`$1$salt$checksum`), as used by FreeBSD 2 and glibc.
 
 use md5::{Digest, Md5};
 
@@ -11,7 +11,7 @@ const CHECKSUM_LENGTH: usize = 22;
 const ROUNDS: u32 = 1000;
 const DIGEST_ORDER: [&[usize]; 6] = [&[0, 6, 12], &[1, 7, 13], &[2, 8, 14], &[3, 9, 15], &[4, 10, 5], &[11]];
 
-/// Hashes `password` with the salt of `rest`, the part of a stored hash after the marker.
+/// Hashes `password` with the salt from `rest`, the part of a stored hash after the marker.
 pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (salt, _) = split_salt(rest, SALT_MAX, CHECKSUM_LENGTH)?;
     let mut digest = first_digest(password, salt.as_bytes());
@@ -40,7 +40,7 @@ pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<Str
     Ok(text)
 }
 
-/// Computes the input of the first round.
+/// Computes the input to the first round.
 fn first_digest(password: &[u8], salt: &[u8]) -> [u8; 16] {
     let alternate: [u8; 16] =
         Md5::new().chain_update(password).chain_update(salt).chain_update(password).finalize().into();

@@ -1,4 +1,4 @@
-//! sha1-crypt (`$sha1$rounds$salt$checksum`), the scheme of NetBSD: iterated HMAC-SHA-1.
+//! sha1-crypt (`$sha1$rounds$salt$checksum`), as used by NetBSD: iterated HMAC-SHA-1.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha1::Sha1;
@@ -13,7 +13,7 @@ const CHECKSUM_LENGTH: usize = 28;
 const DIGEST_ORDER: [&[usize]; 7] =
     [&[0, 1, 2], &[3, 4, 5], &[6, 7, 8], &[9, 10, 11], &[12, 13, 14], &[15, 16, 17], &[18, 19, 0]];
 
-/// Hashes `password` with the rounds and salt of `rest`, the part of a stored hash after the marker.
+/// Hashes `password` with the rounds and salt from `rest`, the part of a stored hash after the marker.
 pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (rounds, rest) = rest.split_once('$').ok_or(UnusableHash::Malformed)?;
     let rounds = parse_rounds(rounds)?;

@@ -51,14 +51,14 @@ const DIGEST_ORDER_512: [&[usize]; 22] = [
     &[63],
 ];
 
-/// Hashes `password` with the rounds and salt of `rest`, the part of a sha256-crypt hash after the marker.
+/// Hashes `password` with the rounds and salt from `rest`, the part of a sha256-crypt hash after the marker.
 pub(super) fn sha256_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (params, salt) = parse(rest, CHECKSUM_LENGTH_256)?;
     let digest = sha_crypt::sha256_crypt(password, salt.as_bytes(), params);
     Ok(render(MARKER_256, rest, &digest, &DIGEST_ORDER_256))
 }
 
-/// Hashes `password` with the rounds and salt of `rest`, the part of a sha512-crypt hash after the marker.
+/// Hashes `password` with the rounds and salt from `rest`, the part of a sha512-crypt hash after the marker.
 pub(super) fn sha512_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
     let (params, salt) = parse(rest, CHECKSUM_LENGTH_512)?;
     let digest = sha_crypt::sha512_crypt(password, salt.as_bytes(), params);
@@ -78,7 +78,7 @@ fn parse(rest: &str, checksum_length: usize) -> Result<(Params, &str), UnusableH
     Ok((params, salt))
 }
 
-/// Writes the hash with everything before the checksum exactly as it is stored.
+/// Formats the hash, copying everything before the checksum verbatim from the stored hash.
 fn render(marker: &str, rest: &str, digest: &[u8], order: &[&[usize]]) -> String {
     let (settings, _) = rest.rsplit_once('$').unwrap_or_default();
     let mut text = format!("{marker}{settings}$");

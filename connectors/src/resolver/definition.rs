@@ -1,4 +1,4 @@
-//! Reads a resolver definition. Parameters have LinOTP's names, and secret ones are decrypted.
+//! Reads a resolver definition. Parameters use LinOTP's names, and secret ones are decrypted.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -56,7 +56,7 @@ impl<'a> Definition<'a> {
         self.attributes
     }
 
-    /// Returns whether the core expects the status of each account from this resolver.
+    /// Returns whether the core expects this resolver to report account status.
     pub(super) fn has_account_status(&self) -> bool {
         is_active_directory(self.stored)
     }

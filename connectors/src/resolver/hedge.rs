@@ -1,4 +1,4 @@
-//! Hedged requests: tries further servers without cancelling slow ones, whose late responses are still used.
+//! Hedged requests: tries additional servers without cancelling slow ones, whose late responses are still used.
 
 use std::time::Duration;
 

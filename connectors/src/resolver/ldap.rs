@@ -36,7 +36,7 @@ use crate::password::PasswordVerdict;
 
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
 const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
-/// Limit on the groups per user that policies can use, including nested groups.
+/// Maximum number of groups per user for policy evaluation, including nested groups.
 const GROUPS_MAX: usize = 5000;
 /// Active Directory's maximum page size.
 const PAGE_MAX: i32 = 1000;
@@ -45,7 +45,7 @@ const NO_ATTRIBUTE: &str = "1.1";
 /// Matches every entry.
 const ANY_ENTRY: &str = "(objectClass=*)";
 
-/// Attributes with the time of the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
+/// Attributes that record the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
 const PASSWORD_CHANGED_ATTRS: [&str; 3] = ["pwdChangedTime", "pwdLastSet", "krbLastPwdChange"];
 /// Attributes with an entry's modification time: microseconds in `OpenLDAP`, otherwise seconds (RFC 4512, 3.4.4).
 const ENTRY_MODIFIED_ATTRS: [&str; 2] = ["entryCSN", "modifyTimestamp"];
@@ -105,7 +105,7 @@ impl LdapResolver {
             tracing::warn!(
                 resolver.name = %self.config().name,
                 login,
-                "several directory entries match this login, so none of them can log in"
+                "multiple directory entries match this login, so none of them can log in"
             );
         }
         Ok(entries)
@@ -342,7 +342,7 @@ impl LdapResolver {
     }
 }
 
-/// Describes the configured attributes that none of the entries has. Returns an empty string if there are none.
+/// Describes the configured attributes that are missing from every entry. Returns an empty string if there are none.
 fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String {
     let fields = config.attributes.iter().map(|(field, attribute)| (attribute.as_str(), field.as_str()));
     let id = match &config.uid {

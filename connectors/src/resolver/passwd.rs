@@ -1,10 +1,9 @@
-//! Users from a file in the format of `/etc/passwd`.
+//! Resolver for files in `/etc/passwd` format.
 //!
-//! The file is parsed once and kept in memory; a lookup is a hash-table access. At most every [`FILE_CHECK_INTERVAL`]
-//! one caller compares the file's identity (inode, size, times) with what was loaded and reads the file again if it
-//! differs. Meanwhile the others continue with the old users, so a change is visible after the interval and the time it
-//! takes to read the file. If the file becomes unusable, so does the resolver, because cached users may have been
-//! removed.
+//! The file is parsed once and kept in a hash table. At most once per [`FILE_CHECK_INTERVAL`], one caller checks the
+//! file's metadata (inode, size, timestamps) and reloads the file if it has changed. Other callers keep using the old
+//! data in the meantime, so a change can take the interval plus the load time to appear. If the file becomes unusable,
+//! so does the resolver, because cached users may have been removed.
 
 mod file;
 mod search_pattern;
@@ -28,8 +27,7 @@ use super::definition::file_path;
 use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::password::{PasswordVerdict, check_password};
 
-/// Shortest time between two checks of the file's identity. A lookup in between costs no system call; the first one
-/// after it notices a changed file.
+/// Minimum interval between checks for file changes. Lookups in between make no system calls.
 pub const FILE_CHECK_INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 
 const INTERVAL_MS: u64 = 250;
@@ -38,7 +36,7 @@ const INTERVAL_MS: u64 = 250;
 pub struct PasswdConfig {
     /// Name of the resolver, for messages.
     pub name: String,
-    /// The parameter `fileName`; may contain `%(here)s`. A relative name is relative to `root_dir`.
+    /// The `fileName` parameter, which may contain `%(here)s`. Relative paths are resolved against `root_dir`.
     pub file_name: String,
     /// The node's root directory, which replaces `%(here)s`.
     pub root_dir: PathBuf,
@@ -58,10 +56,10 @@ pub struct PasswdResolver {
 }
 
 impl PasswdResolver {
-    /// Loads the file; blocks while it reads.
+    /// Loads the file. Performs blocking I/O.
     ///
     /// An unusable file is not an error here. Lookups report the reason, and the resolver checks the file again after
-    /// [`FILE_CHECK_INTERVAL`], so that it recovers by itself.
+    /// [`FILE_CHECK_INTERVAL`], so that it recovers automatically.
     #[must_use]
     pub fn new(config: &PasswdConfig) -> Self {
         let path = config.path();
@@ -125,7 +123,7 @@ impl PasswdResolver {
         self.store.table()
     }
 
-    /// Runs slow work outside the threads of the async runtime.
+    /// Runs slow work on the blocking thread pool.
     async fn run_blocking<T, F>(&self, work: F) -> Result<T, ResolverError>
     where
         T: Send + 'static,

@@ -44,7 +44,7 @@ impl SqlResolver {
         Ok(Self { database: Arc::new(Database::new(config, backoff)) })
     }
 
-    /// Connects to the database. A missing or wrong table is only logged, as in LinOTP: it may be created later.
+    /// Connects to the database. A missing or invalid table is only logged, as in LinOTP: it may be created later.
     pub(crate) fn probe(&self) -> ResolverFuture<'_, ()> {
         self.run(async move {
             let problem = match self.database.query_ignoring_backoff(|table| table.by_login("")).await {
@@ -113,7 +113,7 @@ impl SqlResolver {
                 resolver.name = %self.database.config.name,
                 user.id = uid.as_str(),
                 %reason,
-                "password hash cannot be checked"
+                "cannot verify the password hash"
             );
         }
         Ok(verdict)

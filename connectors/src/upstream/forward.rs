@@ -37,7 +37,7 @@ pub(crate) enum ForwardError {
     #[error("{server} cannot be reached: {problem}")]
     Unreachable { server: String, problem: String },
     #[error(
-        "ignored the reply of RADIUS server {0}: it has no Message-Authenticator and may be forged (CVE-2024-3596)"
+        "ignored a reply from RADIUS server {0}: it has no Message-Authenticator and may be forged (CVE-2024-3596)"
     )]
     Unsigned(String),
     #[error("no server can be reached")]

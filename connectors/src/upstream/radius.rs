@@ -1,4 +1,4 @@
-//! A RADIUS client for logins with a password (RFC 2865, RFC 3579 section 3.2 for Message-Authenticator).
+//! A RADIUS client for password authentication (RFC 2865, RFC 3579 section 3.2 for Message-Authenticator).
 //!
 //! An attacker who can modify packets can turn an Access-Reject without a Message-Authenticator into an Access-Accept
 //! (CVE-2024-3596). Old servers do not send one, so it is required only of servers that have sent one before.
@@ -153,7 +153,7 @@ struct SignaturePolicy<'a> {
 }
 
 impl SignaturePolicy<'_> {
-    /// Checks the current state, since a concurrent request may have learned by now that the server signs its replies.
+    /// Uses the latest state, since a concurrent request may have discovered that the server signs its replies.
     fn accepts(&self, is_signed: bool) -> bool {
         if is_signed {
             self.signers.add(self.server);

@@ -18,7 +18,7 @@ use crate::upstream_health::{ServerHealth, ServerReply};
 
 /// Delay before the next server is also tried. A server waits up to one second for its peers.
 const HEDGE_DELAY: Duration = Duration::from_millis(1500);
-/// Maximum reply size in bytes. Real replies have about 300.
+/// Maximum reply size in bytes. A typical reply is about 300 bytes.
 const REPLY_MAX: usize = 8 * 1024;
 /// Nonce length before hex encoding. Old servers accept at most 32 characters.
 const NONCE_BYTES: usize = 16;
@@ -49,7 +49,7 @@ pub(crate) enum YubicoError {
     Reply,
     #[error("the validation server at {0} replied {1}, so the OTP could not be verified")]
     Undecided(String, String),
-    #[error("the reply of the validation server at {0} is not signed with yubico.secret")]
+    #[error("the reply from the validation server at {0} is not signed with yubico.secret")]
     Unsigned(String),
     #[error("the validation server at {server} cannot be reached: {problem}")]
     Unreachable { server: String, problem: String },

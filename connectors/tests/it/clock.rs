@@ -1,5 +1,4 @@
-//! A clock that moves only when the test lets it, so that the speed of the machine does not decide which timeout
-//! expires.
+//! A test-controlled clock that makes timeouts independent of machine speed.
 
 use std::pin::Pin;
 use std::sync::mpsc::{Sender, channel};
@@ -12,7 +11,7 @@ use super::support::HANG_GUARD;
 
 /// How far a running clock moves in one step. Every task can run between two steps.
 const STEP: Duration = Duration::from_millis(10);
-/// Minimum real time per step of [`Clock::run`]. Longer than a step, so that the system's clock is always ahead.
+/// Minimum real time per step of [`Clock::run`]. Longer than a step, so that the system clock is always ahead.
 const SLOW: Duration = Duration::from_millis(12);
 /// Minimum real time per step of [`Clock::skip`].
 const FAST: Duration = Duration::from_millis(1);
@@ -32,12 +31,12 @@ impl Clock {
         Self(sender)
     }
 
-    /// Runs the clock at nearly real speed until `work` is done, for code that also reads the system's clock.
+    /// Runs the clock at nearly real speed until `work` is done, for code that also reads the system clock.
     pub(crate) fn run<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
         self.run_while(|| true, work)
     }
 
-    /// Like [`Self::run`], but the clock stands still whenever `runs` returns false.
+    /// Like [`Self::run`], but pauses the clock whenever `runs` returns false.
     pub(crate) fn run_while<F: Future>(
         &self,
         runs: impl Fn() -> bool,
@@ -46,12 +45,12 @@ impl Clock {
         step_during(Box::pin(work), SLOW, runs)
     }
 
-    /// Runs the clock fast until `work` is done. Servers that have to answer must be tasks of the test's runtime.
+    /// Fast-forwards the clock until `work` is done. Any server that needs to respond must run on the test's runtime.
     pub(crate) fn skip<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
         self.skip_while(|| true, work)
     }
 
-    /// Like [`Self::skip`], but the clock stands still whenever `runs` returns false. Any server can answer then.
+    /// Like [`Self::skip`], but pauses the clock whenever `runs` returns false, giving external servers time to respond.
     pub(crate) fn skip_while<F: Future>(
         &self,
         runs: impl Fn() -> bool,

@@ -1,4 +1,4 @@
-//! Runs a real FreeRADIUS for the duration of a test. Also used by the CLI tests.
+//! Runs a real FreeRADIUS server for the duration of a test. Also used by the CLI tests.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -80,7 +80,7 @@ server default {{
     )
 }
 
-/// A FreeRADIUS that runs until this is dropped.
+/// A FreeRADIUS server that is stopped on drop.
 pub(crate) struct FreeRadius {
     process: Child,
     pub(crate) port: u16,
@@ -104,7 +104,7 @@ pub(crate) fn program() -> Option<&'static str> {
 }
 
 impl FreeRadius {
-    /// Starts a server on a free port and waits until it listens.
+    /// Starts a server on a free port and waits until it is listening.
     pub(crate) fn start(program: &str) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let port = tessera_test_ports::free_ports(1);

@@ -70,7 +70,7 @@ impl FaultyProxy {
         self.counts.generation.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Whether an answer has arrived from the server and is being delayed.
+    /// Whether a response has arrived from the server and is being delayed.
     #[allow(dead_code, reason = "only the unit tests, which share this file, delay answers")]
     pub(crate) fn is_delaying(&self) -> bool {
         self.counts.delayed.load(Ordering::Relaxed) > 0
@@ -95,7 +95,7 @@ async fn forward(
     let (mut packet, mut passed) = ([0; 4096], 0);
     while let Ok(length @ 1..) = from.read(&mut packet).await {
         let data = packet.get(..length).unwrap();
-        // On a stopped clock even a sleep of zero may never end.
+        // With the clock paused, even a zero-length sleep may never complete.
         if !answers.delay.is_zero() {
             delayed.fetch_add(1, Ordering::Relaxed);
             tokio::time::sleep(answers.delay).await;

@@ -1,4 +1,4 @@
-//! Disabled and expired accounts, in a directory with the attributes of Active Directory.
+//! Disabled and expired accounts, in a directory with Active Directory attributes.
 
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;

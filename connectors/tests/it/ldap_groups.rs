@@ -262,7 +262,7 @@ async fn active_directory_resolves_nested_groups() {
     let all = ["CN=All,OU=Groups,DC=corp,DC=example", "CN=Sales,OU=Groups,DC=corp,DC=example"];
     assert_eq!(values(&bob, "memberOf"), all);
     let search = searches.lock().unwrap().pop().unwrap();
-    // A MatchingRuleAssertion (RFC 4511, 4.5.1.7.7): rule, attribute, value; and the search begins at the domain.
+    // A MatchingRuleAssertion (RFC 4511, 4.5.1.7.7): rule, attribute, value. The search base is the domain.
     let short = |tag: u8, content: &[u8]| [&[tag, u8::try_from(content.len()).unwrap()], content].concat();
     let condition = [short(0x81, IN_CHAIN_OID), short(0x82, b"member"), short(0x83, BOB.as_bytes())].concat();
     let base = short(4, b"DC=corp,DC=example");

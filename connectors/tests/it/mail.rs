@@ -149,7 +149,7 @@ async fn python_decodes_non_ascii_mails() {
     }
 }
 
-/// Google's relay closes connections from clients that call themselves `[127.0.0.1]`.
+/// Google's relay closes connections from clients that identify as `[127.0.0.1]`.
 #[tokio::test]
 async fn ehlo_uses_a_domain_name() {
     let _clock = Clock::stop();

@@ -281,7 +281,7 @@ async fn emails_use_policy_text_or_template() {
     };
     assert_eq!(send(&config).await, Ok(()));
     let message = server.message();
-    // Made with Python's `email.header` and `quopri`.
+    // Generated with Python's `email.header` and `quopri`.
     assert!(message.contains("Subject: =?utf-8?b?Q8OzZGlnbw==?="), "{message}");
     assert!(message.contains("Gr=C3=BC=C3=9Fe, J=C3=B6rg: 287082"), "{message}");
     assert!(

@@ -198,7 +198,7 @@ async fn all_kinds_of_file_changes_are_detected() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     let users = dir.path().join("users");
 
-    // Overwrite the file in place with the same size, right after the first load.
+    // Overwrite the file in place without changing its size, right after the first load.
     fs::write(&users, "carol:x:1:1:\n").unwrap();
     resolver.refresh().unwrap();
     assert_eq!(uid_of(&resolver, "alice").await, None);

@@ -45,7 +45,7 @@ async fn freeradius_accepts_rejects_and_challenges() {
 
     // An unreachable server is skipped. A server with a different secret does not respond.
     let unresponsive = vec![server(free_ports(1), SECRET, false), server(radius.port, SECRET, false)];
-    // Each of two servers has 1.8 s before the next one is asked.
+    // With two servers, the second is tried after 1.8 s.
     let start = Instant::now();
     let first_has_time = || start.elapsed() < Duration::from_millis(1900);
     let answer = clock.skip_while(first_has_time, ask(unresponsive, "hans", PASSWORD, None)).await;
@@ -55,7 +55,7 @@ async fn freeradius_accepts_rejects_and_challenges() {
     assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
     assert!(start.elapsed() > Duration::from_secs(3), "three attempts");
 
-    // A reject comes after a second (FreeRADIUS's default), when the next server has already been asked.
+    // FreeRADIUS delays rejects by one second by default, so the next server has already been tried.
     let several = (0..4).map(|_| server(radius.port, SECRET, false)).collect();
     // With four servers, the next one is tried after 1.2 s.
     let start = Instant::now();

@@ -26,7 +26,7 @@ pub(crate) struct Slapd {
     _dir: tempfile::TempDir,
 }
 
-/// As in a typical setup, the service account's paged searches are unlimited, and its others are capped at 500 entries.
+/// As in a typical setup, the service account's searches are capped at 500 entries unless they are paged.
 const CONFIGURATION: &str = r#"
 include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
@@ -82,7 +82,7 @@ pub(crate) fn parameters(uris: &str, changes: &[(&str, &str)]) -> BTreeMap<Strin
 /// Referrals to another server. Active Directory has one for each of its domains and partitions.
 const REFERRALS: usize = 20;
 
-/// Builds the LDIF: alice and bob (password `<uid>-password`), the referrals, and `users` more users.
+/// Builds the LDIF: alice and bob (password `<uid>-password`), the referrals, and `users` additional users.
 fn build_ldif(users: usize, referral: u16) -> String {
     let mut ldif = format!(
         "dn: dc=example\nobjectClass: dcObject\nobjectClass: organization\no: Example\n\n\
@@ -136,7 +136,7 @@ impl Slapd {
         ldap.unbind().await.unwrap();
     }
 
-    /// Starts a server with alice, bob and `users` more users.
+    /// Starts a server with alice, bob and `users` additional users.
     pub(crate) fn start(users: usize, referral: u16, with_tls: bool) -> Self {
         require("slapd", "-VV");
         let dir = tempfile::tempdir().unwrap();

@@ -64,7 +64,7 @@ async fn smsc_accepts_short_and_long_messages() {
         "text": format!("Grüße {OTP}"),
     });
     assert_eq!(smsc.message(), expected);
-    // Characters that ISO 8859-1 lacks.
+    // Characters outside ISO 8859-1.
     let others = format!("Ваш код: {OTP} – „Łódź“ 5 €");
     assert_eq!(send(&config, "1", &others.replace(OTP, "<otp>")).await, Ok(()));
     let message = smsc.message();

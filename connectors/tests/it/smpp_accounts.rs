@@ -50,7 +50,7 @@ impl MockSmsc {
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let serving = Arc::clone(&serving);
-                // The task ends with the connection.
+                // The task exits when the connection closes.
                 tokio::spawn(async move { serving.serve(stream).await });
             }
         });

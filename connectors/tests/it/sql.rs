@@ -26,8 +26,8 @@ pub(crate) type Pairs<'a> = &'a [(&'a str, &'a str)];
 const MAP: &str = r#"{"userid": "id", "username": "login", "password": "hash", "salt": "salt", "email": "mail",
     "givenname": "given name", "points": "points"}"#;
 
-/// A table whose names need quotes. The hashes are of `password`, made by `openssl passwd -6`, passlib and bcrypt.
-/// Dave's has an unsupported scheme, Erin has none.
+/// A table whose identifiers need quoting. The password is `password`, hashed with `openssl passwd -6`, passlib and
+/// bcrypt. Dave's hash uses an unsupported scheme, and Erin has no hash.
 pub(crate) const USERS: &str = r#"
 CREATE TABLE "Users" (id INTEGER PRIMARY KEY, login VARCHAR(60), hash VARCHAR(200), salt VARCHAR(20), mail VARCHAR(60),
     "given name" VARCHAR(60), points DECIMAL(8, 2), active INTEGER);
@@ -232,7 +232,7 @@ async fn resolves_postgresql_users() {
     check_users(&unfiltered, "postgresql").await;
     check_large_table(&sql_resolver(driver, server.port, LARGE_TABLE), "postgresql").await;
 
-    // An account that may only read what it needs.
+    // A least-privilege account.
     let map = r#"{"userid": "key", "username": "name"}"#;
     let resolver = sql_resolver(driver, server.port, &[("Table", "hr.people"), ("Map", map), ("Where", "")]);
     let alice = resolver.by_login("alice").await.unwrap().unwrap();
@@ -358,7 +358,7 @@ async fn resolves_mariadb_users() {
     let unfiltered = sql_resolver(driver, server.port, &[]);
     check_users(&unfiltered, "mariadb").await;
     check_large_table(&sql_resolver(driver, server.port, LARGE_TABLE), "mariadb").await;
-    // MariaDB considers any word equal to 0, and 'a' equal to 'A'.
+    // MariaDB considers any non-numeric string equal to 0, and 'a' equal to 'A'.
     let map = r#"{"userid": "id", "username": "login"}"#;
     let numbered = sql_resolver(driver, server.port, &[("Table", "numbered"), ("Map", map), ("Where", "")]);
     assert!(numbered.by_login("0").await.unwrap().is_some());
@@ -525,7 +525,7 @@ async fn broken_connection_does_not_downgrade_to_plaintext() {
     }
 }
 
-/// As in LinOTP, an unreachable server fails the call, but a resolver with a wrong table is stored.
+/// As in LinOTP, an unreachable server fails the call, but a resolver with an invalid table is still stored.
 #[tokio::test]
 async fn unresponsive_server_is_blocked_and_fails_to_load() {
     let clock = Clock::stop();

@@ -125,13 +125,13 @@ impl SqlServer {
         self.restart_with(&[]);
     }
 
-    /// Like [`Self::restart`], with further options.
+    /// Like [`Self::restart`], with additional options.
     pub(crate) fn restart_with(&mut self, options: &[&str]) {
         self.stop();
         self.process = launch(self.kind, self.dir.path(), self.port, options);
     }
 
-    /// Runs statements as the administrator of the server and returns what they print.
+    /// Runs statements as the database superuser and returns the output.
     pub(crate) fn run(&self, sql: &str) -> String {
         run(self.sql_client(), sql).unwrap()
     }

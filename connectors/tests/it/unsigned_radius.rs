@@ -1,4 +1,4 @@
-//! Replies of RADIUS servers that lack the Message-Authenticator (CVE-2024-3596).
+//! RADIUS replies without a Message-Authenticator (CVE-2024-3596).
 
 #![expect(clippy::indexing_slicing, reason = "a malformed packet from our own client should fail the test")]
 
@@ -63,7 +63,7 @@ impl Server {
     }
 }
 
-/// Returns the value of the User-Name (RFC 2865 section 5.1).
+/// Returns the value of the User-Name attribute (RFC 2865 section 5.1).
 fn user_name(request: &[u8]) -> String {
     let mut attributes = &request[20..];
     loop {
@@ -75,7 +75,7 @@ fn user_name(request: &[u8]) -> String {
     }
 }
 
-/// Returns a reply (RFC 2865 section 3), with a Message-Authenticator (RFC 3579 section 3.2) or without.
+/// Builds a reply (RFC 2865 section 3) with an optional Message-Authenticator (RFC 3579 section 3.2).
 pub(crate) fn reply(code: u8, request: &[u8], is_signed: bool) -> Vec<u8> {
     let mut attributes = if is_signed { vec![0; 18] } else { Vec::new() };
     let length = u8::try_from(20 + attributes.len()).unwrap();
@@ -114,7 +114,7 @@ async fn server_that_signed_once_must_keep_signing() {
     assert_eq!(ask(&other, "eva").await, accepted(), "other servers should be unaffected");
 }
 
-/// A forged reply must not get through because its request was sent before the server was known to sign.
+/// A forged reply must be rejected even if its request was sent before the server was known to sign.
 #[tokio::test]
 async fn signature_requirement_applies_to_in_flight_requests() {
     let clock = Clock::stop();

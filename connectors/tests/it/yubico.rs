@@ -153,7 +153,7 @@ async fn errors_do_not_contain_the_otp() {
     }
 }
 
-/// Tells child processes of the tests below where the server is and which problem to expect.
+/// Environment variables that pass the server address and expected error to child test processes.
 const CHILD_ENV: [&str; 2] = ["TESSERA_TEST_YUBICO_URL", "TESSERA_TEST_YUBICO_PROBLEM"];
 
 /// Checks the child process's count of passed tests, because it would also exit successfully if it ran no test.

@@ -20,7 +20,7 @@ pub(super) trait BlockHash<const BLOCK: usize>: Digest {
 
     fn compress(state: &mut Self::State, block: &[u8; BLOCK]);
 
-    /// Writes the digest over the beginning of a block.
+    /// Overwrites the start of a block with the digest.
     fn write(state: &Self::State, block: &mut [u8; BLOCK]);
 }
 

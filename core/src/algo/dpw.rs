@@ -1,4 +1,4 @@
-//! The algorithm of daily password (DPW) tokens.
+//! The algorithm for daily password (DPW) tokens.
 
 use data_encoding::HEXLOWER;
 use md5::{Digest, Md5};

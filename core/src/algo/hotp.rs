@@ -9,7 +9,7 @@ use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
 use super::counter_mac::CounterMac;
 use crate::algo::HashAlgorithm;
 
-/// Supported OTP lengths. RFC 4226 section 5.3 asks for at least 6 digits; the truncated value has at most 10.
+/// Supported OTP lengths. RFC 4226 section 5.3 requires at least 6 digits; the truncated value has at most 10.
 pub const DIGITS: std::ops::RangeInclusive<u32> = 4..=10;
 
 /// Hard limit on the search window, so that no request occupies a node for more than about 0.1 s.
@@ -60,7 +60,7 @@ impl std::fmt::Debug for Code {
     }
 }
 
-/// A number of digits outside of [`DIGITS`].
+/// The OTP length is outside [`DIGITS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("otp length {0} is not between 4 and 10")]
 pub struct UnsupportedDigits(pub u32);

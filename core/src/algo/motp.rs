@@ -13,7 +13,7 @@ pub const SLOT_SECONDS: u64 = 10;
 /// Maximum OTP length: a full MD5 digest in hex.
 pub const LENGTH_MAX: u32 = 32;
 
-/// A length outside of 1 to [`LENGTH_MAX`].
+/// The OTP length is not between 1 and [`LENGTH_MAX`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("otp length {0} is not between 1 and {LENGTH_MAX}")]
 pub struct UnsupportedLength(pub u32);

@@ -37,7 +37,7 @@ pub struct Input<'a> {
     pub pin: &'a [u8],
     /// `S`: the session information.
     pub session: &'a str,
-    /// `T`: the number of the time step.
+    /// `T`: the time step counter.
     pub step: u64,
 }
 

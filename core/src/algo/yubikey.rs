@@ -15,7 +15,7 @@ const CRC_RESIDUE: u16 = 0xf0b8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidOtp {
-    #[error("not 32 modhex characters")]
+    #[error("expected 32 modhex characters")]
     Encoding,
     /// Caused by a wrong key or a typo.
     #[error("wrong checksum")]

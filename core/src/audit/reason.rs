@@ -81,7 +81,7 @@ reasons! {
     UnknownTransaction = "unknown_transaction", "No challenge for transaction '{}' found";
     ChallengeExpired = "challenge_expired", "the challenge has expired";
     ChallengeAlreadyAnswered = "challenge_already_answered", "the challenge was answered before";
-    /// The caller may not see any challenge of the transaction.
+    /// The caller is not allowed to see any of the transaction's challenges.
     ChallengeNotVisible = "challenge_not_visible", "no challenge of this transaction can be shown";
     MessageNotSent = "message_not_sent", "the message with the OTP could not be sent";
     PushNotConfirmed = "push_not_confirmed", "not confirmed on the phone";

@@ -36,7 +36,7 @@ pub enum Column {
     ClearanceLevel,
 }
 
-/// The log level of every row; kept for programs that expect it.
+/// The log level of every row; kept for clients that expect it.
 pub const LOG_LEVEL: &str = "INFO";
 pub const CLEARANCE_LEVEL: u32 = 0;
 

@@ -49,7 +49,7 @@ impl CallingStation {
 #[derive(Clone, Copy, Debug)]
 pub struct AuthContext<'a> {
     pub entry: EntryPoint,
-    /// The user with resolver, id and realm; `None` if the request names only a token or a transaction.
+    /// The resolved user, or `None` if the request names only a token or a transaction.
     pub user: Option<&'a KnownUser>,
     pub client: &'a str,
     pub radius_client: Option<&'a str>,
@@ -72,8 +72,8 @@ impl<'a> AuthContext<'a> {
         }
     }
 
-    /// Describes the caller for display on a phone. Always includes the client's address, because the station can be
-    /// spoofed.
+    /// Describes the caller for display on a phone. Always includes the client's address, because the
+    /// Calling-Station-Id can be spoofed.
     pub(crate) fn caller(&self) -> String {
         match self.station {
             Some(station) => format!("{station} via {}", self.client),

@@ -19,7 +19,7 @@ use crate::user_input::{composed, decomposed, has_single_form, unicode_forms};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserLookup {
     Entry(Arc<UserEntry>),
-    /// The resolver does not know the user.
+    /// The user was not found in the resolver.
     Absent,
     /// The resolver is unreachable or undefined. This is recorded in the audit row.
     Unavailable,

@@ -1,4 +1,4 @@
-//! Messages to users: their content and the outbox.
+//! Composes and queues messages to users.
 
 pub mod compose;
 pub(crate) mod notifications;

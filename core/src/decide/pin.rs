@@ -184,8 +184,8 @@ pub fn is_token_pin(
 
 /// Returns true, and records it in the audit row, if characters of the input were lost to an encoding error.
 ///
-/// Such text is neither compared nor sent anywhere: each try would count as a wrong password and could lock a token or
-/// an account.
+/// Such input is never checked or forwarded, because each attempt would count as a wrong password and could lock a
+/// token or an account.
 pub(crate) fn has_encoding_errors(cx: &mut Context<'_>, submitted: &str) -> bool {
     let is_unreadable = is_garbled(submitted);
     if is_unreadable && !cx.audit.info.contains(ENCODING_ERROR_MESSAGE) {

@@ -229,8 +229,8 @@ pub(crate) fn has_explicit_realm<T: ActionValue>(
     Ok(found.iter().any(|found| found.realm == Some(Specificity::Exact) && has_action(found.policy)))
 }
 
-/// Like [`value`], for a login at an entry point. Wildcard-realm policies are meant for users and do not apply to admin
-/// sign-in.
+/// Like [`value`], but takes the entry point into account. Wildcard-realm policies are meant for users and do not apply
+/// to admin sign-in.
 pub(crate) fn value_for_entry_point<T: ActionValue>(
     cx: &mut Context<'_>,
     entry: EntryPoint,

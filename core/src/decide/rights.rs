@@ -158,8 +158,8 @@ impl GrantedRealms {
         denied_realm.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
     }
 
-    /// Rejects an empty realm list unless the action is granted everywhere, because such a token is valid in all
-    /// realms.
+    /// Rejects an empty realm list unless the action is granted in all realms, because a token without a realm is valid
+    /// everywhere.
     pub(crate) fn check_empty_realm_list(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
         if realms.is_empty() && *self != Self::Everywhere {
             return Err(denied(

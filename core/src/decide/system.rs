@@ -1,4 +1,4 @@
-//! The configuration of the cluster: settings, policies, message providers, RADIUS clients, licence.
+//! Cluster configuration: settings, policies, message providers, RADIUS clients and the license.
 
 pub mod doctor;
 pub mod maintenance;

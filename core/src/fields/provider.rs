@@ -1,6 +1,6 @@
 //! The settings of each provider class, in display order.
 //!
-//! As in LinOTP, incomplete settings can be stored. A missing required field fails the test or the delivery.
+//! As in LinOTP, incomplete settings can be stored. If a required field is missing, tests and deliveries fail.
 
 use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
 use super::{Field, Role};
@@ -46,7 +46,7 @@ const HTTP_SMS: &[Field] = &[
     Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").with_default("phone"),
     Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").with_default("sms"),
     Field::new("RETURN_SUCCESS", Text, "Start of a successful response")
-        .help("If empty, an error page can count as a success."),
+        .help("If empty, an error page may be treated as success."),
     Field::new("RETURN_FAIL", Text, "Start of a failed response").advanced(),
     Field::new("RETURN_SUCCESS_REGEX", Text, "Pattern of a successful response").advanced(),
     Field::new("RETURN_FAIL_REGEX", Text, "Pattern of a failed response").advanced(),
@@ -72,7 +72,7 @@ const REST_SMS: &[Field] = &[
     Field::new("TIMEOUT", Text, "Timeout")
         .with_default("3,30")
         .advanced()
-        .help("In seconds: one number, or two for connecting and for the response."),
+        .help("In seconds: one value, or separate connect and read timeouts."),
     HEADERS,
     Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication")
         .with_default("basic")
@@ -117,7 +117,7 @@ const SMPP_SMS: &[Field] = &[
     Field::new("password", Secret, "Password").role(Role::Password),
     Field::new("source_addr", Text, "Sender")
         .role(Role::Sender)
-        .help("A number or name that the operator allows."),
+        .help("A number or name approved by the carrier."),
     Field::new("system_type", Text, "System type").advanced(),
     Field::new("source_addr_ton", Number, "Sender's type of number")
         .advanced()
@@ -141,7 +141,7 @@ const DEVICE_SMS: &[Field] = &[
 
 const FILE_SMS: &[Field] = &[
     Field::new("file", Text, "File").required().help("Holds the last message. For tests only."),
-    Field::new("here", Text, "Directory").help("If empty, the node's directory."),
+    Field::new("here", Text, "Directory").help("Defaults to the node's directory."),
 ];
 
 const SMTP_EMAIL: &[Field] = &[
@@ -153,7 +153,7 @@ const SMTP_EMAIL: &[Field] = &[
     Field::new("USE_SSL", Switch, "Use implicit TLS").role(Role::ImplicitTls),
     Field::new("SMTP_USER", Text, "User name")
         .role(Role::Account)
-        .help("Leave empty if the server needs no login."),
+        .help("Leave empty if the server requires no login."),
     Field::new("SMTP_PASSWORD", Secret, "Password").role(Role::Password),
     Field::new("EMAIL_FROM", Text, "Sender address").with_default("linotp@example.com").role(Role::Sender),
     Field::new("EMAIL_SUBJECT", Text, "Subject").help("Used unless a policy sets one."),
@@ -164,7 +164,7 @@ const SMTP_EMAIL: &[Field] = &[
     Field::new("TEMPLATE", Multiline, "Template")
         .advanced()
         .help("A complete e-mail that contains ${otp}, or file://otp.eml."),
-    Field::new("HELLO_NAME", Text, "EHLO name").advanced().help("If empty, the node's host name."),
+    Field::new("HELLO_NAME", Text, "EHLO name").advanced().help("Defaults to the node's host name."),
     CA,
 ];
 
@@ -173,7 +173,7 @@ const CUSTOM_VOICE: &[Field] = &[
     Field::new("twilioConfig.accountSid", Text, "Twilio account SID").required().role(Role::Account),
     Field::new("twilioConfig.authToken", Secret, "Twilio auth token").required().role(Role::Password),
     Field::new("twilioConfig.callerNumber", Text, "Caller number").required().role(Role::Sender),
-    Field::new("twilioConfig.voice", Text, "Voice").advanced().help("If empty, alice."),
+    Field::new("twilioConfig.voice", Text, "Voice").advanced().help("Defaults to 'alice'."),
     Field { key: "proxy", ..PROXY },
     Field { key: "server_certificate", ..CA },
 ];

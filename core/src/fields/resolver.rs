@@ -18,7 +18,7 @@ pub const fn fields(kind: ResolverKind) -> &'static [Field] {
 const PASSWD: &[Field] = &[
     Field::new("fileName", Text, "File")
         .required()
-        .help("A file in passwd format that exists on every node, unless its contents are stored."),
+        .help("A passwd-format file. Must exist on every node unless its contents are stored."),
     Field::new("content", Secret, "File contents")
         .advanced()
         .help("Stored in the cluster and used instead of the file."),
@@ -63,7 +63,7 @@ const LDAP: &[Field] = &[
     Field::new("SIZELIMIT", Number, "Size limit")
         .with_default("500")
         .advanced()
-        .help("Maximum number of entries that a test requests; 0 for no limit."),
+        .help("Maximum number of entries to fetch in a test; 0 for no limit."),
 ];
 
 // The connector checks `Driver` (unless `Connect` is set), `Table` and `Map` when it loads the resolver.
@@ -87,7 +87,7 @@ const SQL: &[Field] = &[
     Field::new("Limit", Number, "Row limit")
         .with_default("1000")
         .advanced()
-        .help("Maximum number of users in a list; 0 for no limit."),
+        .help("Maximum number of users to list; 0 for no limit."),
     Field::new("Encoding", Text, "Encoding").with_default("utf-8").advanced(),
     Field::new("CACERTIFICATE", Multiline, "CA certificate")
         .advanced()

@@ -8,7 +8,7 @@ use crate::secret::SecretText;
 #[derive(Clone, Debug)]
 pub struct Assignment {
     pub serial: String,
-    /// The login, with its realm if it has one.
+    /// The login name, optionally including a realm.
     pub login: String,
     /// The new PIN, or `None` to keep the current one.
     pub pin: Option<SecretText>,

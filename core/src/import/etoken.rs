@@ -1,4 +1,4 @@
-//! `eToken` and `SafeWord` DAT: blocks of `key: value` lines.
+//! Parser for `eToken` and `SafeWord` DAT files, which consist of blocks of `key: value` lines.
 
 use super::{Device, ImportError, LINE_MAX, ParsedTokens, Row, lines, normalize};
 use crate::time::DateTime;
@@ -148,7 +148,7 @@ impl Block {
     }
 }
 
-/// The default device epoch.
+/// The default device epoch, 2000-01-01, in Unix seconds.
 const YEAR_2000: i64 = 946_684_800;
 
 /// Parses a start date into Unix seconds. Returns `None` if it is invalid or ambiguous, such as 12/3/2013.

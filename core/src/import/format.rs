@@ -70,7 +70,7 @@ pub struct Options {
 /// new tokens for rows without a serial.
 ///
 /// # Errors
-/// If the file as a whole is not in this format, or is too large.
+/// Fails if the file as a whole is not in this format, or is too large.
 pub fn read(
     format: Format,
     text: &str,

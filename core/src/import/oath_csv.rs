@@ -25,7 +25,7 @@ struct Columns {
     has_header: bool,
     /// Whether all keys are in base32, even those that could be hexadecimal.
     is_base32: bool,
-    /// Whether the file is for Microsoft Entra, where tokens without a hash use SHA-1 whatever the length of the key.
+    /// Whether the file is for Microsoft Entra, where the hash defaults to SHA-1 regardless of key length.
     is_entra: bool,
     count: usize,
 }

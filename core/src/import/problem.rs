@@ -1,4 +1,4 @@
-//! The reasons why a token file, or one of its rows, is not imported.
+//! Errors that prevent a token file, or one of its rows, from being imported.
 
 use std::borrow::Cow;
 

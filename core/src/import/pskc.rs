@@ -18,7 +18,7 @@ use crate::secret::{SecretText, constant_time_eq, keyed_mac};
 pub enum Protection {
     #[default]
     Plain,
-    /// A pre-shared key, hexadecimal (RFC 6030 section 6.1).
+    /// A hex-encoded pre-shared key (RFC 6030 section 6.1).
     Key(SecretText),
     /// A password (RFC 6030 section 6.2).
     Password(SecretText),
@@ -126,7 +126,7 @@ impl Parser<'_> {
     ) -> Result<Option<Row>, ImportError> {
         let line_number = element.line;
         let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
-        let key = element.child("Key").ok_or_else(|| error("the token has no Key"))?;
+        let key = element.child("Key").ok_or_else(|| error("the token has no Key element"))?;
         let device = element.child("DeviceInfo").filter(|device| !device.children.is_empty());
         let serial = match device {
             Some(device) => device.text_at("SerialNo").unwrap_or_default(),
@@ -157,9 +157,7 @@ impl Parser<'_> {
             && (!matches!(format_attribute("Encoding").as_str(), "" | "decimal")
                 || matches!(format_attribute("CheckDigits").as_str(), "true" | "1"))
         {
-            return Err(error(
-                "the OTPs of this device have letters or check digits, which are not supported",
-            ));
+            return Err(error("this device's OTPs contain letters or check digits, which are not supported"));
         }
         let length = format.and_then(|format| format.attribute("Length"));
         let length = length.map_or(Ok(if kind == "yubikey" { 44 } else { 6 }), str::parse);
@@ -168,7 +166,7 @@ impl Parser<'_> {
         if kind == "ocra2" {
             row.ocra_suite = suite.map(Into::into);
         } else {
-            row.otplen = Some(length.map_err(|_| error("the Length of the ResponseFormat is not a number"))?);
+            row.otplen = Some(length.map_err(|_| error("the ResponseFormat Length value is not a number"))?);
             let unknown = || error("unknown hash in Suite; expected HMAC-SHA1, HMAC-SHA256 or HMAC-SHA512");
             let hash = suite.map(|suite| normalize::hash(suite).ok_or_else(unknown)).transpose()?;
             row.hashlib = hash.map(Cow::Borrowed);
@@ -220,11 +218,11 @@ fn derive(
 ) -> Result<Zeroizing<Vec<u8>>, ImportError> {
     let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
     if !is_algorithm(method, "#pbkdf2") {
-        return Err(error("the key derivation is not pbkdf2"));
+        return Err(error("the key derivation method is not pbkdf2"));
     }
     let password = password.expose();
     if !(6..=64).contains(&password.len()) || !password.is_ascii() {
-        return Err(error("the password must have 6 to 64 ASCII characters"));
+        return Err(error("the password must be 6 to 64 ASCII characters"));
     }
     let parameters =
         method.child("PBKDF2-params").ok_or_else(|| error("the PBKDF2-params element is missing"))?;

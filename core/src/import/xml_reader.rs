@@ -142,7 +142,7 @@ impl<'a> Document<'a> {
             elements += usize::from(matches!(event, Event::Start(_) | Event::Empty(_)));
             length += event.len();
             if open.len() > DEPTH_MAX || elements > ELEMENTS_MAX || length > TEXT_MAX {
-                return Err(self.error("an element is nested too deeply or too large"));
+                return Err(self.error("an element is nested too deeply or is too large"));
             }
         }
     }

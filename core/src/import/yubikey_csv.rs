@@ -1,4 +1,4 @@
-//! The two CSV dialects of Yubico's tools.
+//! Parser for the two CSV formats that Yubico's tools produce.
 
 use super::csv_reader::{self, column_name};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
@@ -99,7 +99,7 @@ mod tests {
         parse(text, &mut Random::new(&[1; 32])).unwrap()
     }
 
-    /// `ecebeeej` is the modhex form of the bytes 30 31 33 38, which are 808530744.
+    /// `ecebeeej` is the modhex form of the bytes 30 31 33 38, or 808530744 in decimal.
     #[test]
     fn parses_personalization_tool_log() {
         let key = "9163508031b20d2fbb1868954e041729";

@@ -77,7 +77,7 @@ impl Content {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CallText {
-    /// The text, with the placeholder `{otp}`, which the provider fills.
+    /// The text to read out. The provider fills in the `{otp}` placeholder.
     pub message: Box<str>,
     /// The language of the call, or `None` for the provider's default.
     pub language: Option<Box<str>>,

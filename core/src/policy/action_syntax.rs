@@ -30,7 +30,7 @@ pub enum ActionParseError {
     )]
     OpenQuote(char),
     /// The same key has two values.
-    #[error("'{0}' is given twice with different values")]
+    #[error("'{0}' appears twice with different values")]
     ConflictingValues(Box<str>),
 }
 

@@ -18,7 +18,7 @@ const SECRET: &str = "secret";
 const SEALED: &str = "encsecret";
 const REQUIRE_AUTHENTICATOR: &str = "require_message_authenticator";
 
-/// Why the secrets of an action field could not be replaced.
+/// An error from rewriting the secrets in an action field.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ForwardError<E> {
     #[error(transparent)]

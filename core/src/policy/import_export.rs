@@ -1,4 +1,4 @@
-//! Policies as a text file, for export and import.
+//! Import and export of policies as text files.
 //!
 //! Unknown keys are errors. If a misspelled `realm` or `active` were ignored, the policy would apply to all users.
 
@@ -11,7 +11,7 @@ use crate::record::PolicyV1;
 /// The keys of a section, in the order in which they are written.
 const KEYS: [&str; 8] = ["action", "scope", "realm", "user", "time", "client", "active", "name"];
 
-/// Why a file cannot be imported. Lines count from 1.
+/// An error in a policy file. Line numbers are 1-based.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
     #[error("the file contains no policy")]

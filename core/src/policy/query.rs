@@ -53,10 +53,10 @@ pub enum Precedence {
     Lazy,
 }
 
-/// A column of a policy that decides whether it applies.
+/// A policy column that determines whether the policy applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Column {
-    /// The action is switched off.
+    /// The action is disabled.
     Action,
     User,
     Realm,

@@ -15,7 +15,7 @@ const MEMBER_OF: &str = "memberOf";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RadiusReply(pub(crate) Vec<Template>);
 
-/// One attribute with its value, which may have one placeholder.
+/// A reply attribute and its value, which may contain one placeholder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Template {
     pub(crate) name: String,

@@ -1,4 +1,4 @@
-//! The scopes: which part of the system a policy governs.
+//! Policy scopes, which determine the part of the system that a policy governs.
 
 use std::fmt;
 

@@ -167,7 +167,7 @@ pub enum Lockout {
     NoUser,
     #[error("the policy has no realm")]
     NoRealm,
-    /// No administrator could change the configuration anymore.
+    /// No administrator would be able to change the configuration.
     #[error("no active system policy with the action 'write' or '*' would remain")]
     NoWriter,
 }

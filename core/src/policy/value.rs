@@ -176,7 +176,7 @@ impl ActionValue for LockDuration {
 pub struct AuthCache {
     /// Lifetime measured from the login. 0 disables the cache.
     pub seconds: u64,
-    /// How many times the login may be repeated.
+    /// How many times the cached credential may be reused.
     pub repeats: u32,
 }
 

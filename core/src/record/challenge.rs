@@ -51,7 +51,7 @@ pub struct ReplyV1 {
     /// When the record may be removed; it is not used after that.
     pub expires_at: UnixMillis,
     pub accepted: bool,
-    /// Lengths of PIN and OTP in the order they were sent, if the client requested them.
+    /// The lengths of the PIN and the OTP, in the order they were sent. Only set if the client requested them.
     pub auth_info: Option<Vec<(Box<str>, u32)>>,
     /// The root transaction, if several tokens were challenged.
     pub root: Option<TransactionId>,

@@ -23,7 +23,7 @@ pub enum EntryPoint {
     Plugin,
 }
 
-/// The login that opened the challenges of a transaction. Only that login can answer them.
+/// The login attempt that issued a transaction's challenges. Only that attempt can answer them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChallengeOriginV1 {
     pub entry: EntryPoint,
@@ -52,7 +52,7 @@ pub struct QuotaV1 {
 /// Revokes all of an administrator's sessions. Sessions are signed tokens, so there are no records to delete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedOutV1 {
-    /// Sessions that began up to this time are invalid.
+    /// Sessions that started at or before this time are invalid.
     pub at: UnixMillis,
     /// When the last revoked session would have expired.
     pub expires_at: UnixMillis,

@@ -22,7 +22,7 @@ pub struct ProviderV1 {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageV1 {
     pub channel: Channel,
-    /// The providers that may be tried, in this order.
+    /// The providers to try, in order.
     pub providers: Vec<ProviderName>,
     /// Recipient, OTP and text as encrypted JSON.
     pub content: Sealed,

@@ -37,7 +37,7 @@ pub struct InvitationV1 {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeMemberV1 {
-    /// A random ID of the data directory. A wiped directory gets a new one and is rejected.
+    /// A random ID that identifies the data directory. A wiped directory gets a new one and is rejected.
     pub incarnation: [u8; 16],
     /// The `host:port` for cluster traffic.
     pub raft_addr: Box<str>,

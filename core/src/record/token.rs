@@ -26,27 +26,27 @@ pub enum TokenType {
     /// Challenge-response, RFC 6287.
     Ocra2,
     Forward,
-    /// A Yubikey that Yubico's server checks.
+    /// A Yubikey validated by Yubico's server.
     Yubico,
     /// OTPs sent by SMS.
     Sms,
     /// OTPs sent by e-mail.
     Email,
-    /// OTPs read out in a call.
+    /// OTPs delivered by voice call.
     Voice,
     /// OTPs checked by a remote LinOTP-compatible server.
     Remote,
-    /// OTPs that a RADIUS server checks.
+    /// OTPs verified by a RADIUS server.
     Radius,
     /// A passkey or security key that uses Web Authentication.
     Fido2,
     /// A legacy U2F security key.
     U2f,
-    /// A phone that reads a QR code and shows a code.
+    /// A phone app that scans a QR code and displays an OTP.
     Qr,
     /// A phone app that asks the user to approve a login.
     Push,
-    /// Recovery codes on paper.
+    /// Printed recovery codes.
     Tan,
 }
 
@@ -60,7 +60,7 @@ pub enum Pin {
     Reversible(Sealed),
 }
 
-/// One value of the free-form token information.
+/// A value in the free-form token info.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum InfoValue {
     Text(Box<str>),
@@ -85,7 +85,7 @@ pub struct TokenV1 {
     pub realms: Vec<RealmName>,
     /// Description, at most 80 characters.
     pub description: Box<str>,
-    /// Number of characters of the OTP part.
+    /// The OTP length in characters.
     pub digits: u32,
     /// Look-ahead window for logins, in counters or time steps.
     pub count_window: u32,
@@ -151,7 +151,7 @@ pub struct UsageV1 {
     pub count_auth: Option<u32>,
     /// Number of successful authentications (`count_auth_success`); `None` until first counted.
     pub count_auth_success: Option<u32>,
-    /// Last time the token took part in a login, if recorded (`LastAuthMatch`).
+    /// Last time the token was used in a login attempt, if recorded (`LastAuthMatch`).
     pub last_match_at: Option<UnixMillis>,
     /// Last successful login, if recorded (`LastAuthSuccess`).
     pub last_success_at: Option<UnixMillis>,

@@ -51,7 +51,7 @@ impl Settings {
         self.limit("security.max_open_challenges")
     }
 
-    /// `security.pairing_time`: seconds within which LinOTP's app has to be paired.
+    /// `security.pairing_time`: the time limit for pairing LinOTP's app, in seconds.
     #[must_use]
     pub fn pairing_seconds(&self) -> u64 {
         Some(self.seconds("security.pairing_time", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)

@@ -7,7 +7,7 @@ use crate::token::ocra2::callback::CallbackParams;
 /// The seed parameters. This is not an enum because a request can set both, although most token types reject that.
 #[derive(Clone, Debug, Default)]
 pub struct SeedSource {
-    /// `otpkey`.
+    /// `otpkey`: a seed supplied by the client.
     pub provided: Option<SecretText>,
     /// `genkey=1`: the server generates the seed.
     pub generate: bool,
@@ -26,20 +26,20 @@ pub struct Init {
     pub seed: SeedSource,
     /// `otplen`: the OTP length; defaults to the `DefaultOtpLen` setting.
     pub otplen: Option<u32>,
-    /// `hashlib`; `sha1` if absent.
+    /// `hashlib`: the hash algorithm; defaults to `sha1`.
     pub hashlib: Option<String>,
-    /// `pin`; unchanged if absent.
+    /// `pin`: the new PIN. If omitted, the PIN is left unchanged.
     pub pin: Option<SecretText>,
     /// `encryptpin=true`: the PIN is stored reversibly.
     pub encrypt_pin: bool,
-    /// `user`, `realm`, `resConf`: the owner. A realm without a user only puts the token into the realm.
+    /// `user`, `realm`, `resConf`: the owner. If only a realm is given, the token is added to it.
     pub user: UserParams,
     pub description: Option<String>,
-    /// `enable`; a new token is enabled if absent.
+    /// `enable`: whether the token is enabled. New tokens are enabled by default.
     pub enable: Option<bool>,
     /// `verify`: the token stays pending until its first correct OTP. A policy can make this the default.
     pub verify: Option<bool>,
-    /// `scope`, JSON text.
+    /// `scope`: the token's scope as a JSON string.
     pub scope: Option<String>,
     /// `rollout` was present: shorthand for the scope `{"path":["userservice"]}`.
     pub rollout: bool,
@@ -126,7 +126,7 @@ pub enum EnrollmentDetail {
     Pairing(u8, &'static str, String),
 }
 
-/// The PINs of a card; `None` if unknown or not to be changed.
+/// A smart card's PINs. Each is `None` if it is unknown or should be left unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CardPins {
     /// `userpin`: unlocks the card.

@@ -92,7 +92,7 @@ impl TokenRules for Ocra2 {
             None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
-        // An odd number of digits would make a token that can never be used.
+        // An odd number of hex digits would make the token unusable.
         seed::key_bytes(seed.expose().as_bytes()).map_err(Refusal::InvalidSeed)?;
         rollout::clear(&mut draft.token.info);
         draft.set_and_reveal_seed(seed);

@@ -13,7 +13,7 @@ use crate::settings::Settings;
 use crate::token_info;
 use crate::token_info::set_text;
 
-/// LinOTP's key for the token's number on the phone.
+/// LinOTP's token info key for the token's ID in the phone app.
 pub(super) const TOKEN_ID: &str = "user_token_id";
 
 /// Tessera's token info key, set if the token had a working phone before it was unpaired.

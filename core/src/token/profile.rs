@@ -25,7 +25,7 @@ pub struct Profile {
     pub supports_otp_lookup: bool,
     /// The policy action that limits how many future OTPs can be listed, or `None` if listing is unsupported.
     pub listing_limit: Option<&'static Action<i64>>,
-    /// Whether a resynchronisation needs the challenges that the two OTPs answer.
+    /// Whether a resync requires the challenge for each of the two OTPs.
     pub resync_needs_challenges: bool,
     /// Whether a resynchronisation may reset the fail counter (setting `DefaultResetFailCount`).
     pub resync_resets_failures: bool,

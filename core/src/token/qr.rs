@@ -36,7 +36,7 @@ const PUBLIC_KEY: &str = "user_public_key";
 /// The initial and final pairing states.
 const URL_SENT: &str = "pairing_url_sent";
 const COMPLETE: &str = "pairing_complete";
-/// How many digits a code may have.
+/// The allowed code lengths, in digits.
 const DIGITS: std::ops::RangeInclusive<u32> = 6..=12;
 
 /// The data stored with a challenge. Expected responses are stored only as fingerprints, because administrators can

@@ -1,4 +1,4 @@
-//! `radius`: OTPs that a RADIUS server checks. Otherwise like `remote`.
+//! `radius`: like `remote`, but OTPs are verified by a RADIUS server.
 
 use data_encoding::HEXLOWER;
 

@@ -260,7 +260,7 @@ pub struct RestoreWindow<'a> {
 pub enum UpcomingOtps {
     /// Counter and OTP, for counter-based tokens.
     Counters(Vec<(u64, SecretText)>),
-    /// For time-based tokens.
+    /// OTPs for time-based tokens.
     Steps {
         /// The time step, its start in server time, and the OTP.
         values: Vec<(u64, UnixMillis, SecretText)>,
@@ -304,7 +304,7 @@ impl UpcomingOtps {
 pub enum DeclineReason {
     /// The user declined.
     Plain,
-    /// The user reported that the login is not theirs.
+    /// The user reported that they did not initiate the login.
     Alarm,
     /// The user pressed a different button from the one shown at login.
     WrongButton,

@@ -34,7 +34,7 @@ impl TokenRules for Spass {
         Ok(())
     }
 
-    /// The whole submission is the PIN, whatever the mode.
+    /// Treats the entire input as the PIN, regardless of the mode.
     fn split<'p>(&self, _: &TokenV1, _: OtpPinMode, _: bool, submitted: &'p str) -> Split<'p> {
         Split::pin_only(submitted)
     }

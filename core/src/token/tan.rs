@@ -42,7 +42,7 @@ impl TokenRules for Tan {
     /// Generates new codes, which replace any unused ones.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.provided.is_some() {
-            return Err(Refusal::invalid("otpkey", "recovery codes are always generated").into());
+            return Err(Refusal::invalid("otpkey", "recovery codes can only be generated").into());
         }
         let mut codes: Vec<SecretText> = Vec::with_capacity(COUNT);
         while codes.len() < COUNT {

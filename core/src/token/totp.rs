@@ -22,7 +22,7 @@ use crate::token_info::{self, InvalidTokenInfo};
 
 pub(super) struct Totp;
 
-/// How far apart, in steps, the two OTPs of an automatic resynchronisation may be.
+/// Maximum number of time steps between the two OTPs of an automatic resync.
 const AUTO_RESYNC_STEPS_MAX: u64 = 3;
 
 impl TokenRules for Totp {
@@ -239,7 +239,7 @@ fn generated_seed_len(hash_name: &str) -> Result<usize, Refusal> {
     parse_hash(hash_name).map(seed_bytes).ok_or_else(|| {
         Refusal::invalid(
             "hashlib",
-            format!("no seed can be generated for '{hash_name}', expected sha1, sha256 or sha512"),
+            format!("cannot generate a seed for '{hash_name}'; expected sha1, sha256 or sha512"),
         )
     })
 }

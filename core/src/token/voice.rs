@@ -1,4 +1,4 @@
-//! `voice`: an OTP read out in a call.
+//! `voice`: an OTP delivered by voice call.
 //!
 //! Each call uses a random counter, which is stored in the challenge.
 

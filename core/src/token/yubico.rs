@@ -21,7 +21,7 @@ use crate::token_info;
 
 pub(super) struct Yubico;
 
-/// LinOTP's key for the public identity.
+/// LinOTP's token info key for the public ID.
 const TOKEN_ID: &str = "yubico.tokenid";
 const ID_CHARS: usize = 12;
 /// OTP length with and without the public ID.
@@ -40,7 +40,7 @@ impl TokenRules for Yubico {
         let id = request.yubico_id.as_deref().ok_or(Refusal::MissingParameter(TOKEN_ID))?;
         let id: String = id.chars().take(ID_CHARS).collect();
         if id.chars().count() < ID_CHARS {
-            let problem = format!("expected the {ID_CHARS} characters that start each OTP");
+            let problem = format!("expected the first {ID_CHARS} characters of an OTP");
             return Err(Refusal::invalid(TOKEN_ID, problem).into());
         }
         draft.token.info.insert(TOKEN_ID.into(), InfoValue::Text(id.into()));

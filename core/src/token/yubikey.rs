@@ -20,9 +20,9 @@ use crate::{seed, token_info};
 
 pub(super) struct Yubikey;
 
-/// LinOTP's key for the private identity, which the first accepted OTP reveals.
+/// LinOTP's info key for the private ID, which is learned from the first accepted OTP.
 const PRIVATE_ID: &str = "yubikey.tokenid";
-/// LinOTP's key for the public identity, which precedes each OTP.
+/// LinOTP's token info key for the public ID, which prefixes each OTP.
 const PUBLIC_ID: &str = "public_uid";
 
 const KEY_BYTES: usize = 16;
@@ -30,7 +30,7 @@ const KEY_BYTES: usize = 16;
 const CHARS_DEFAULT: u32 = 48;
 /// The OTP length of a key without a public identity.
 const CHARS_WITHOUT_PUBLIC_ID: u32 = 32;
-/// The longest public identity: 16 bytes.
+/// Maximum length of a public ID in modhex characters (16 bytes).
 const PUBLIC_ID_MAX: usize = 32;
 
 impl TokenRules for Yubikey {
@@ -53,7 +53,7 @@ impl TokenRules for Yubikey {
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         if key.expose().len() != 2 * KEY_BYTES {
-            return Err(Refusal::invalid("otpkey", "the AES key must have 32 hexadecimal digits").into());
+            return Err(Refusal::invalid("otpkey", "the AES key must be 32 hexadecimal digits").into());
         }
         // The key may have changed, so discard the data stored for the old one.
         draft.usage.info.remove(PRIVATE_ID);

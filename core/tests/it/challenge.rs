@@ -271,7 +271,7 @@ fn concurrent_answers_conflict() {
     assert!(!run(&mut state, &answer_request("alice", OTPS[1], &transaction)).accepted);
 }
 
-/// The OTP is explained in `types/yubikey.rs`.
+/// See `types/yubikey.rs` for the source of this OTP.
 #[test]
 fn yubikey_otp_identifies_its_token() {
     use tessera_core::decide::login::transaction::CheckYubikey;

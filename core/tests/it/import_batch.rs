@@ -241,7 +241,7 @@ fn reprogrammed_slot_keeps_its_serial() {
     }
 }
 
-/// As in LinOTP: `checkPolicyPost("admin", "setPin", …)` after each token of a file.
+/// Matches LinOTP, which calls `checkPolicyPost("admin", "setPin", …)` after each imported token.
 #[test]
 fn random_pin_policy_applies_to_imports() {
     let mut state = TestState::with_users();

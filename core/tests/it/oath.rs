@@ -7,7 +7,7 @@ use tessera_core::algo::hotp::Hotp;
 use tessera_core::facts::Random;
 
 const SEEDS: usize = 1000;
-/// oathtool prints the OTP for the given time and this many more.
+/// The number of additional time steps for which `oathtool` prints an OTP.
 const EXTRA_STEPS: u64 = 9;
 
 /// Checks a thousand random seeds, spread over all combinations of hash, digits and time step, ten steps each.
@@ -25,7 +25,7 @@ fn values_agree_with_oathtool() {
         let step = [30, 60][number / 6 % 2];
         let mut seed = vec![0; 1 + usize::try_from(random.below(100)).unwrap()];
         random.fill(&mut seed);
-        // Up to the year 2106, the last that every build of oathtool accepts.
+        // Limit times to the year 2106, because some `oathtool` builds reject later dates.
         let time = u64::from(u32::from_be_bytes(random.bytes()));
         let expected = oathtool(mode, digits, step, time, &seed);
         let hotp = Hotp::new(&seed, hash, digits).unwrap();

@@ -64,7 +64,7 @@ impl Run {
     fn new(token_type: &str) -> Self {
         let request = Init {
             token_type: Some(token_type.to_owned()),
-            // With eight digits, two counters in a window hardly ever share an OTP.
+            // With eight digits, OTP collisions within a window are very unlikely.
             otplen: Some(8),
             ..init("A", RFC_SEED, "pin", "alice")
         };

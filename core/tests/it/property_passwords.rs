@@ -34,7 +34,7 @@ enum TokenKind {
 enum Event {
     /// The correct value; for a Yubikey, the OTP with this number.
     Correct(usize),
-    /// The value from this many days ago, or another wrong one.
+    /// The password from this many days ago, or some other incorrect value.
     Wrong(u64),
     WrongPin,
     ResetFailures,
@@ -155,7 +155,7 @@ impl Run {
             }
             Event::Wrong(days_ago) => {
                 let value = self.wrong(days_ago);
-                // One time in a million, two days share a password.
+                // There is a one-in-a-million chance that two days have the same password.
                 let is_correct = self.kind == TokenKind::Dpw && value == self.correct(0);
                 self.login(&format!("pin{value}"), is_correct)
             }

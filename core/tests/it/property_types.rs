@@ -1,4 +1,4 @@
-//! Invariants of mOTP, Yubikey and OCRA2 tokens: no value is accepted twice, no counter goes back, no value outside the
+//! Invariants of mOTP, Yubikey and OCRA2 tokens: no value is accepted twice, no counter decreases, no value outside the
 //! window is accepted.
 
 use std::collections::BTreeSet;
@@ -56,7 +56,7 @@ fn event() -> impl Strategy<Value = Event> {
 struct Run {
     state: TestState,
     kind: TokenKind,
-    /// Counters or slots of accepted values.
+    /// The counter or time step of each accepted OTP.
     accepted: Vec<u64>,
 }
 
@@ -69,7 +69,7 @@ impl Run {
         };
         let request = Init {
             token_type: Some(name.to_owned()),
-            // With eight characters, two slots in a window hardly ever share a value.
+            // With eight characters, OTP collisions within a window are very unlikely.
             otplen: matches!(kind, TokenKind::Motp).then_some(8),
             device_pin: matches!(kind, TokenKind::Motp).then(|| SecretText::from("1234")),
             ocra: OcraParams { suite: Some(SUITE.to_owned()), ..OcraParams::default() },

@@ -1,4 +1,4 @@
-//! Enrolling and using tokens in tests.
+//! Test helpers for enrolling and using tokens.
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};

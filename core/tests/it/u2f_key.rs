@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::authenticator::base64url;
 
-/// The algorithm and the curve of a public key on P-256.
+/// The DER-encoded algorithm identifier for a P-256 public key.
 const P256: &[u8] = b"\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
 /// A test-only key pair in PKCS #8.
 const PAIR: &str = "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgB_osKoQIIJxnfC-lZ_ZLrxN7DdSIIdKDs6DFC97MZM-hRANCAAQXkYJAr42Q2I87kMna9xzUn5g_-Iuw-v0eUvJPp4xTQObLVJyVkftUxT87ml51SiY4S0cwbcKwuomSL4ViHNzs";

@@ -151,7 +151,7 @@ fn garbled_password_does_not_count_as_a_failure() {
         assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (0, 0));
     }
     assert!(check(&mut state, "alice", "h\u{fc}h\u{fc}870581"));
-    // The resolver, which may count wrong passwords, is not asked either.
+    // The resolver is not queried either, because it may count failed attempts.
     pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", &garbled("793334")));
     assert!(!state.questions.iter().any(|question| matches!(question, Question::CheckPassword { .. })));

@@ -301,7 +301,7 @@ fn empty_and_zero_limits_mean_unlimited() {
     );
 }
 
-/// As in LinOTP, a wrong OTP with a correct PIN is counted with or without a limit.
+/// As in LinOTP, a wrong OTP with a correct PIN is counted whether or not a limit is set.
 #[test]
 fn wrong_answers_are_counted() {
     let mut state = alice_with_token();

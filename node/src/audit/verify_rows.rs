@@ -8,7 +8,7 @@ use tessera_raft::history::{ChainedRow, HistoryReader, chain};
 use super::signing::PublicKey;
 use crate::node::Node;
 
-/// Rows read at a time.
+/// Number of rows to read per batch.
 const READ_ROWS: usize = 256;
 /// Maximum number of rows to scan for the next signature, which is normally found much sooner. If none is found, only
 /// the hash chain is checked.
@@ -121,7 +121,7 @@ impl AuditSignatureError {
 pub struct AuditCheck {
     /// The result of verifying the hash chain.
     pub chain: HistoryCheck,
-    /// Valid signatures among the rows verified.
+    /// Number of valid signatures in the verified rows.
     pub seals: u64,
     /// The last row covered by a signature, or 0.
     pub signed: u64,

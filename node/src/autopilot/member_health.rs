@@ -30,7 +30,7 @@ impl HealthTracker {
         }
     }
 
-    /// Resets the time for which a member has been healthy.
+    /// Resets a member's healthy-since timestamp.
     pub(super) fn reset_health(&mut self, id: u64) {
         self.healthy_since.remove(&id);
     }

@@ -32,14 +32,14 @@ pub(super) struct ClusterView {
     pub voters: BTreeSet<u64>,
     pub members: BTreeMap<u64, Member>,
     pub health: BTreeMap<u64, Health>,
-    /// The members in the zone that `autopilot.leader_zone` names.
+    /// The members in the zone specified by `autopilot.leader_zone`.
     pub preferred_leaders: BTreeSet<u64>,
 }
 
 /// Set with `tessera config set autopilot.…`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct AutopilotSettings {
-    /// A joining node must have been healthy for this long before it votes.
+    /// How long a joining node must be healthy before it is promoted to voter.
     pub promote_after: Duration,
     /// A voter that is unreachable for this long is removed. `None` disables removal.
     pub remove_dead_after: Option<Duration>,
@@ -71,7 +71,7 @@ pub(super) enum Step {
 #[error("{0}")]
 pub struct ChangeRefused(pub String);
 
-/// Returns whether a majority of `voters` is among `live`.
+/// Returns true if `live` contains a majority of `voters`.
 fn has_quorum(voters: &BTreeSet<u64>, live: &BTreeSet<u64>) -> bool {
     voters.intersection(live).count() > voters.len() / 2
 }
@@ -201,7 +201,7 @@ impl Planner<'_> {
         candidates.min_by_key(|id| self.health(*id).lag.unwrap_or(u64::MAX))
     }
 
-    /// Adds a recorded member that Raft does not know yet, or updates its address.
+    /// Adds a recorded member that Raft does not know about yet, or updates its address.
     fn admit(&self) -> Option<Step> {
         self.recorded_members().find_map(|(id, member)| {
             let address =

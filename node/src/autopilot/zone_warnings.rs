@@ -9,7 +9,7 @@ use tessera_raft::cluster::NodeStatus;
 pub enum ZoneWarning {
     /// The zone has at least half of the voters.
     #[error(
-        "zone {zone} has {voters} of {total} voters, so losing it loses quorum; spread the voters over three zones"
+        "zone {zone} has {voters} of {total} voters, so its loss breaks quorum; spread the voters over three zones"
     )]
     CriticalZone { zone: String, voters: usize, total: usize },
     /// Leadership cannot move to the preferred zone.
@@ -27,7 +27,7 @@ pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<Z
     for zone in voters().filter_map(|node| node.zone.as_deref()) {
         *counts.entry(zone).or_default() += 1;
     }
-    // Losing exactly half of the voters also loses quorum.
+    // Losing exactly half of the voters also breaks quorum.
     let critical = counts.iter().filter(|(_, count)| total > 1 && 2 * **count >= total);
     let mut warnings: Vec<_> = critical
         .map(|(&zone, &voters)| ZoneWarning::CriticalZone { zone: zone.to_owned(), voters, total })

@@ -4,18 +4,18 @@
 //! offset  bytes
 //!      0      8  "TESSBKUP"
 //!      8      1  version of this layout, 1
-//!      9      1  where the key comes from: 1 passphrase, 2 key file
+//!      9      1  key source: 1 passphrase, 2 key file
 //!     10     16  salt, random
-//!     26     12  memory in KiB, passes, lanes of argon2id, u32 each; 0 for a key file
-//!     38      4  bytes of a chunk of plaintext
-//!     42      4  CRC-32 of the 42 bytes before
-//!     46     32  HMAC-SHA-256 of the 46 bytes before
+//!     26     12  argon2id memory in KiB, passes and lanes, u32 each; 0 for a key file
+//!     38      4  plaintext chunk size in bytes
+//!     42      4  CRC-32 of the preceding 42 bytes
+//!     46     32  HMAC-SHA-256 of the preceding 46 bytes
 //!     78         chunks
 //! ```
 //!
 //! Numbers are little endian. The secret is argon2id(passphrase, salt), or the 32 bytes of the key file. Two keys are
 //! derived from it as `HMAC-SHA-256(secret, label || the first 46 bytes)`: the label `tessera backup head 1` gives the
-//! one for the HMAC, `tessera backup data 1` the one for AES-256-GCM. As the salt is new for every file, so are they. A
+//! HMAC key, and `tessera backup data 1` the AES-256-GCM key. The random salt makes both keys unique to the file. A
 //! chunk is the ciphertext and the 16-byte tag; its nonce is its number (u64, big endian), three zero bytes, and 1 for
 //! the last chunk, else 0. So chunks cannot be reordered, and truncation is detected. The last chunk may be empty; all
 //! others are full. The checksum distinguishes a corrupt header from a wrong passphrase.
@@ -33,7 +33,7 @@ use crate::entropy::{self, NoEntropy};
 const MAGIC: &[u8; 8] = b"TESSBKUP";
 const VERSION: u8 = 1;
 const HEADER_LEN: usize = 46;
-/// Bytes before the chunks.
+/// Offset of the first chunk.
 const HEADER_AND_MAC_LEN: usize = 78;
 const TAG_LEN: usize = 16;
 const CHUNK_LEN: u32 = 64 * 1024;
@@ -83,17 +83,17 @@ pub enum ContainerError {
     },
     #[error("this is not a Tessera backup")]
     NotABackup,
-    #[error("the file has format version {0}, but this program reads only version 1: upgrade it")]
+    #[error("the file has format version {0}, but only version 1 is supported: upgrade Tessera")]
     UnsupportedVersion(u8),
     #[error("the file header is corrupt")]
     CorruptHeader,
-    /// A key file was given for a file with a passphrase, or the other way round.
+    /// A key file was given for a passphrase-protected backup, or vice versa.
     #[error("the file is encrypted with {found}, but {given} was given")]
     WrongSecretType { found: &'static str, given: &'static str },
     #[error("wrong {0}")]
     WrongSecret(&'static str),
     #[error(
-        "the passphrase is too short: at least {PASSPHRASE_CHARACTERS_MIN} characters are needed, or use a backup key file"
+        "the passphrase is too short: use at least {PASSPHRASE_CHARACTERS_MIN} characters, or use a backup key file"
     )]
     WeakPassphrase,
     /// The last chunk is missing.
@@ -241,7 +241,7 @@ fn nonce(number: u64, last: bool) -> Nonce<aes_gcm::aead::consts::U12> {
     Nonce::from([a, b, c, d, e, f, g, h, 0, 0, 0, u8::from(last)])
 }
 
-/// Encrypts what is written to it. [`Sealer::finish`] writes the last chunk; without it the file is incomplete.
+/// An encrypting writer. [`Sealer::finish`] writes the last chunk; without it the file is incomplete.
 pub struct Sealer<W> {
     out: W,
     cipher: Aes256Gcm,
@@ -303,7 +303,7 @@ impl<W: Write> Write for Sealer<W> {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        // A chunk is written when it is full or the last one.
+        // Chunks are written only when full, or by `finish`.
         Ok(())
     }
 }
@@ -314,7 +314,7 @@ pub struct Decryptor<R> {
     cipher: Aes256Gcm,
     /// Size of an encrypted chunk, including the tag.
     stored_len: usize,
-    /// Read ahead, to know whether a chunk is the last one.
+    /// Read-ahead buffer, used to detect the last chunk.
     next: Vec<u8>,
     chunk: Zeroizing<Vec<u8>>,
     offset: usize,

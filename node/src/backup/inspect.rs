@@ -1,4 +1,4 @@
-//! Inspects a backup: its header, its content, and whether the given keys decrypt every secret.
+//! Reads a backup's header and contents, and checks that the given keys decrypt every secret.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! The backup key file: 32 random bytes that encrypt backups instead of a passphrase.
 //!
-//! A text file of two lines, `tessera-backup-key 1` and 64 hexadecimal digits. Keep it apart from the backups.
+//! The file has two lines: `tessera-backup-key 1` and 64 hexadecimal digits. Store it separately from the backups.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -13,10 +13,10 @@ use crate::file::{self, FileError};
 use crate::keys::from_hex;
 
 const FIRST_LINE: &str = "tessera-backup-key 1";
-/// Larger files are rejected.
+/// Maximum size of a backup key file.
 const FILE_BYTES_MAX: u64 = 4096;
 
-/// A backup key file cannot be used or written. Never includes the file's content.
+/// An error reading or writing a backup key file. Never includes the file's contents.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupKeyError {
     /// The file cannot be read or written, or other users can access it.
@@ -51,7 +51,7 @@ impl BackupKey {
         text.push_str(FIRST_LINE);
         text.push('\n');
         for byte in key.iter() {
-            // Writing to a string does not fail.
+            // Writing to a string cannot fail.
             let _ = write!(text, "{byte:02x}");
         }
         text.push('\n');

@@ -105,6 +105,6 @@ fn decide_restore(
     match decide(state, Arc::new(Configuration::load(state)), facts, &request) {
         Step::Done(decision) => Ok((decision.reply.map_err(|refusal| refusal.to_string())?, decision.txn)),
         Step::Defect(defect) => Err(defect.to_string()),
-        Step::Ask(_) => Err("the restore unexpectedly needs an external lookup".to_owned()),
+        Step::Ask(_) => Err("the restore unexpectedly requires an external lookup".to_owned()),
     }
 }

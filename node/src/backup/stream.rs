@@ -22,7 +22,7 @@ const BUFFERED_CHUNKS: usize = 4;
 /// A receiver that stalls for this long is dropped, to release the pinned state.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A stream of archive chunks. The archive reader detects if it ends early, with an error or without a trailer.
+/// A stream of archive chunks. The reader detects truncation from an error or a missing trailer.
 pub type BackupStream = mpsc::Receiver<io::Result<Vec<u8>>>;
 
 #[derive(Debug, thiserror::Error)]
@@ -37,7 +37,7 @@ impl Node {
     /// Starts sending the whole state, with everything committed before this call. Only one backup is sent at a time.
     pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
         let Ok(permit) = self.backup_permits().try_acquire_owned() else {
-            let text = "a backup of this node is already in progress: wait until it has finished";
+            let text = "a backup of this node is already in progress: wait for it to finish";
             return Err(StartBackupError::Refused(Refusal::Other(text.to_owned())));
         };
         self.run(TakeBackup, caller).await?.map_err(StartBackupError::Refused)?;

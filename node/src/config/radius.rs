@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use super::values::Reader;
 use super::wildcard_address;
 
-/// `[radius]`.
+/// The `[radius]` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RadiusSection {
     /// The UDP listen address.
@@ -43,7 +43,7 @@ fn address(reader: &mut Reader<'_>, key: &str) -> Option<SocketAddr> {
     if address.is_none() {
         reader.reject(
             key,
-            "expected a port with or without an address, such as \":1812\" or \"192.0.2.1:1812\"",
+            "expected a port with an optional IP address, such as \":1812\" or \"192.0.2.1:1812\"",
         );
     }
     address

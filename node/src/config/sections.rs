@@ -9,7 +9,7 @@ use tessera_core::secret::SecretText;
 use super::check_files;
 use crate::tls::TlsFiles;
 
-/// `[node]`.
+/// The `[node]` section.
 #[derive(Clone, Debug)]
 pub struct NodeSection {
     /// Starts at 1 and is never reused within a cluster.
@@ -26,10 +26,10 @@ pub struct NodeSection {
     pub mail_template_dir: Option<PathBuf>,
 }
 
-/// `[cluster]`.
+/// The `[cluster]` section.
 #[derive(Clone, Debug)]
 pub struct ClusterSection {
-    /// The cluster's id; nodes of other clusters are refused.
+    /// The cluster ID. Nodes from other clusters are rejected.
     pub id: String,
     /// Listen address for cluster traffic.
     pub listen: SocketAddr,
@@ -50,7 +50,7 @@ pub struct ClusterSection {
     pub snapshot_transactions: u64,
     /// Log size in bytes that triggers a snapshot.
     pub snapshot_log_bytes: u64,
-    /// Threads of the replication runtime.
+    /// Number of worker threads for the Raft runtime.
     pub threads: usize,
     /// Time between checkpoints, where the nodes compare their states.
     pub checkpoint_interval: Duration,
@@ -78,13 +78,13 @@ impl JoinToken {
 /// Presets for heartbeat and election timeouts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimingProfile {
-    /// One data centre.
+    /// For a single data centre.
     Lan,
-    /// Slow disks, or several sites.
+    /// For slow disks or multi-site clusters.
     Wan,
 }
 
-/// `[http]`.
+/// The `[http]` section.
 #[derive(Clone, Debug)]
 pub struct HttpSection {
     /// Listen address for clients.
@@ -97,7 +97,7 @@ pub struct HttpSection {
     pub trusted_proxies: Vec<String>,
     /// Whether connections from trusted proxies begin with a PROXY protocol header.
     pub proxy_protocol: bool,
-    /// Threads of the HTTP runtime; 0 for one per processor.
+    /// Number of HTTP worker threads; 0 means one per CPU.
     pub threads: usize,
     /// How long the node drains after SIGTERM before it stops accepting connections.
     pub drain: Duration,
@@ -105,7 +105,7 @@ pub struct HttpSection {
     pub disabled_controllers: Vec<String>,
     /// Compatibility endpoints for clients written for other servers: `getsession`, `privacyidea`.
     pub compatibility: Vec<String>,
-    /// The directory with LinOTP's self-service application, to be served instead of the portal.
+    /// The directory containing LinOTP's self-service application, to be served instead of the portal.
     pub selfservice_dir: Option<PathBuf>,
     /// Addresses and networks that may read `/metrics` without an API key.
     pub metrics_clients: Vec<String>,
@@ -127,7 +127,7 @@ pub(super) const PRIVATE_NETWORKS: [&str; 9] = [
     "fe80::/10",
 ];
 
-/// The files for HTTPS.
+/// The HTTPS certificate and private key files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpTls {
     pub certificate: PathBuf,
@@ -139,7 +139,7 @@ pub struct HttpTls {
 pub struct SessionSection {
     /// Validity of a session token; 0 means forever (`JWT_ACCESS_TOKEN_EXPIRES`).
     pub lifetime_seconds: u64,
-    /// How long after the sign-in a session ends, however often it is renewed.
+    /// Maximum session lifetime from sign-in, regardless of renewals.
     pub max_lifetime_seconds: u64,
     /// Tokens with less than this many seconds left are refreshed; 0 disables refresh (`JWT_ACCESS_TOKEN_REFRESH`).
     pub refresh_seconds: u64,
@@ -176,14 +176,14 @@ impl Default for LimitsSection {
     }
 }
 
-/// `[admin]`.
+/// The `[admin]` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AdminSection {
     /// The login name and password of the initial administrator.
     pub first: Option<(String, SecretText)>,
 }
 
-/// `[log]`.
+/// The `[log]` section.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogSection {
     /// A level, or a list of `target=level`.
@@ -206,7 +206,7 @@ pub enum LogFormat {
     Json,
 }
 
-/// `[[members]]`.
+/// A `[[members]]` entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberConfig {
     pub id: u64,

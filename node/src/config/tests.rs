@@ -26,7 +26,7 @@ fn parse(text: &str, environment: &[(&str, &str)]) -> Result<NodeConfig, Vec<Str
         .map_err(|problems| problems.iter().map(ToString::to_string).collect())
 }
 
-/// Returns the example with every commented-out key switched on.
+/// Returns the example configuration with all keys uncommented.
 fn full_example() -> String {
     let uncommented = |line: &str| {
         let visible = line

@@ -184,7 +184,7 @@ impl FromValue for BaseUrl {
     }
 }
 
-/// The values not read yet, and the problems found so far.
+/// Tracks the unread values and the problems found so far.
 pub(super) struct Reader<'a> {
     base_dir: &'a Path,
     entries: BTreeMap<String, LocatedValue>,
@@ -202,7 +202,7 @@ impl<'a> Reader<'a> {
             let line = error.span().map_or(1, |span| line_of(text, span.start));
             reader.report(Origin::Line(line), "", "not valid TOML".to_owned());
         }
-        // Stop after a syntax error, because follow-up errors would hide the real problem.
+        // Stop after a syntax error, because cascading errors would hide the real problem.
         if reader.problems.is_empty() {
             reader.add_document(text, document.get_ref());
         }
@@ -287,7 +287,7 @@ impl<'a> Reader<'a> {
     ) -> Option<T> {
         let value = self.take(key)?;
         if !limits.contains(&value) {
-            self.reject(key, format!("must be from {} to {}", limits.start(), limits.end()));
+            self.reject(key, format!("must be between {} and {}", limits.start(), limits.end()));
             return None;
         }
         Some(value)

@@ -34,7 +34,7 @@ pub enum Fatal {
         "the cluster key file lacks a key that is still needed to decrypt secrets: copy the file from another node"
     )]
     MissingKeys,
-    /// Replication has stopped for good: the disk failed, or an invariant is broken.
+    /// Replication has stopped permanently: the disk failed, or an invariant is broken.
     #[error("replication has stopped permanently, usually because of a disk failure: see the errors above")]
     ReplicationStopped,
     /// The cluster rejected this data directory. The message gives the reason and the remedy.

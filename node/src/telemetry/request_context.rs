@@ -1,6 +1,6 @@
 //! Attaches the current request to log lines.
 //!
-//! Few requests log anything, and a span per request would add 5 % to a login. So the request is kept in a task-local,
+//! Few requests log anything, and a span per request would slow logins by 5%. So the request is kept in a task-local,
 //! and the span is created only when a line is written.
 
 use std::fmt;

@@ -105,7 +105,7 @@ fn backup_secret(dir: &Path, backup: &GoldenBackup) -> BackupSecret {
     BackupSecret::Key(BackupKey::load(&path).unwrap())
 }
 
-/// Returns the configuration of a first node without a key file.
+/// Returns a bootstrap node's configuration, without a key file.
 fn config_without_key_file(dir: &Path) -> NodeConfig {
     let config = single(dir).unwrap();
     std::fs::remove_file(&config.cluster.key_file).unwrap();
@@ -127,7 +127,7 @@ async fn is_accepted(node: &Node, serial: &str, pass: &str) -> bool {
     node.run(request, Caller::default()).await.unwrap().unwrap().accepted
 }
 
-/// Restores a backup, and logs in with the next OTP of its token.
+/// Restores a backup, and logs in with the restored token's next OTP.
 async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) {
     let dir = tempfile::tempdir().unwrap();
     let content = inspect(Path::new(backup.path), &backup_secret(dir.path(), backup), None).unwrap();

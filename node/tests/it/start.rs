@@ -38,7 +38,7 @@ async fn may_log_in(node: &Node, password: &str) -> bool {
     node.run(request, Caller::default()).await.unwrap().unwrap().is_some()
 }
 
-/// Replaces a key file with other keys.
+/// Overwrites the key file with different keys.
 fn replace_keys(dir: &Path) {
     let path = dir.join("cluster.key");
     std::fs::remove_file(&path).unwrap();

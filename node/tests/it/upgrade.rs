@@ -16,9 +16,9 @@ use tessera_node::testing::{configuration, single};
 use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
 
 /// Golden data directory and key of one node, written by version 0.1.0. The realms `office` (the default) and
-/// `branch` have the same users; each token is named after what was done with it:
+/// `branch` have the same users; each token is named after how it was set up:
 ///
-/// | token | made by | realms |
+/// | token | created with | realms |
 /// |---|---|---|
 /// | `DEFAULT` | `admin/init user=alice` | both |
 /// | `NAMED` | `admin/init user=alice realm=branch` | both |

@@ -3,7 +3,7 @@
 use super::page::{Entries, PAGE_BYTES, Separator, entry_length, write_entry};
 use super::{CHILDREN_MAX, Node, PagedMap};
 
-/// Collects the entries of a new [`PagedMap`]. Any order is correct, but only ascending order is fast.
+/// Collects the entries of a new [`PagedMap`]. Any order works, but only ascending order is fast.
 #[derive(Default)]
 pub(crate) struct MapBuilder {
     /// The finished pages, each with its first key.

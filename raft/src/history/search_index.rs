@@ -75,7 +75,7 @@ impl TextColumn {
 /// The columns for a range of consecutive rows.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Segment {
-    /// Number of the first row.
+    /// The segment's first row number.
     pub(super) first: u64,
     /// Hash of the last row.
     hash: ChainHash,

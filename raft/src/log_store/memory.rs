@@ -91,6 +91,6 @@ impl RaftLogStorage<TypeConfig> for MemoryLog {
     }
 
     async fn purge(&mut self, _: LogId) -> Result<(), StorageError> {
-        unreachable!("the simulation builds no snapshots")
+        unreachable!("the simulation never builds snapshots")
     }
 }

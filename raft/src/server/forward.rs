@@ -83,6 +83,6 @@ fn handle(context: &NodeContext, request: proto::ForwardRequest, replies: mpsc::
         Some(Request::Clock(_)) if context.clock.is_synced() => Reply::Clock(context.clock.now().0),
         Some(Request::Clock(_)) | None => Reply::Unknown(true),
     };
-    // A dropped reply is harmless because the peer asks again.
+    // A dropped reply is harmless because the peer retries.
     let _ = replies.try_send(proto::ForwardReply { id, reply: Some(reply) });
 }

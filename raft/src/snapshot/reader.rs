@@ -166,7 +166,7 @@ fn read_at<const N: usize>(
     Ok(bytes)
 }
 
-/// Reads the envelope between two positions and leaves the input right after it.
+/// Reads the envelope between two positions and leaves the cursor just after it.
 fn read_envelope<T: serde::de::DeserializeOwned>(
     input: &mut BufReader<File>,
     kind: EnvelopeKind,

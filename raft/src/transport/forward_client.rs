@@ -197,7 +197,7 @@ impl Forwarder {
         let opened = self.runtime.spawn(async move {
             timeout(OPEN_TIMEOUT, open(&peers, leader, &address))
                 .await
-                .unwrap_or_else(|_| Err(Status::deadline_exceeded("timeout opening the stream")))
+                .unwrap_or_else(|_| Err(Status::deadline_exceeded("timed out opening the stream")))
         });
         let link = opened.await.map_err(|_| Status::cancelled("the node is stopping"))??;
         if let Some(old) = self.link.swap(Some(link.clone())) {

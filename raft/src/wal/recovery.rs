@@ -37,7 +37,7 @@ pub enum OpenError {
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum Corruption {
     /// An invalid record that cannot be explained by a torn write.
-    #[error("{error}, but record {later} of a later write follows")]
+    #[error("{error}, but record {later} from a later write follows it")]
     BadRecord { error: RecordError, later: u64 },
     #[error("{0}, but a newer segment exists")]
     BadRecordInSealedSegment(RecordError),
@@ -66,10 +66,10 @@ pub enum Corruption {
     MarkMissing,
     #[error("the high-water mark is unreadable")]
     MarkUnreadable,
-    /// Entries are missing in the middle.
+    /// There is a gap in the log entries.
     #[error("expected entry {expected}, found entry {found}")]
     Gap { expected: u64, found: u64 },
-    /// A truncation of entries that a snapshot already contains.
+    /// A truncation would remove entries that are already in a snapshot.
     #[error(
         "the log was truncated at index {from}, but entries up to {purged} were already applied and purged"
     )]
@@ -82,7 +82,7 @@ pub struct LogContents {
     /// The live entries, with consecutive indexes.
     pub entries: VecDeque<EntryRecord>,
     pub vote: Option<VoteRecord>,
-    /// Last entry deleted because a snapshot contains it.
+    /// The last entry purged after a snapshot.
     pub purged: Option<LogPosition>,
     /// Highest entry known to be committed and present.
     pub committed: Option<LogPosition>,
@@ -173,7 +173,7 @@ impl Replay {
     }
 }
 
-/// Reads the log of a data directory.
+/// Recovers the log from the data directory.
 pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
     let dir = config.segment_dir();
     let segments = list_segments(&dir).map_err(io_error("list", &dir))?;
@@ -255,7 +255,7 @@ fn check_mark(mark: &HighWaterMark, last_sequence: u64, contents: &LogContents) 
 
 struct SegmentSummary {
     next_sequence: u64,
-    /// End of the last good record.
+    /// End offset of the last valid record.
     used: u64,
     last_index: Option<u64>,
     torn_bytes: u64,

@@ -28,7 +28,7 @@ const EXTENSION: &str = "wal";
 pub(super) struct SegmentHeader {
     pub(super) cluster: ClusterId,
     pub(super) node: u64,
-    /// Segments are numbered from 1 without a gap.
+    /// Segments are numbered consecutively from 1.
     pub(super) number: u64,
     /// Sequence number of the first record.
     pub(super) first_sequence: u64,
@@ -98,7 +98,7 @@ pub(super) struct ActiveSegment {
     pub(super) number: u64,
     pub(super) last_index: Option<u64>,
     file: File,
-    /// Bytes of header and records.
+    /// Bytes used by the header and records.
     used: u64,
     /// End of the zero-filled region.
     filled: u64,

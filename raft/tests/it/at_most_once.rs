@@ -54,7 +54,7 @@ async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<Atomi
 async fn transactions_are_applied_once_while_leaders_are_killed() {
     let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-    // Node 3 is never killed here, so its clients see every change of leader.
+    // Node 3 is never killed here, so its clients see every leader change.
     let clients: Vec<_> =
         (0..8).map(|client| tokio::spawn(write(nodes.get(3), client, stop.clone(), done.clone()))).collect();
     for _ in 0..3 {

@@ -1,4 +1,4 @@
-//! Commits, reads, members and snapshots of a healthy cluster.
+//! Tests for commits, reads, membership and snapshots in a healthy cluster.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -25,7 +25,7 @@ use crate::support::{
     wait_all_reachable, wait_until,
 };
 
-/// Section of the records in a snapshot file.
+/// ID of the records section in a snapshot file.
 const RECORDS: u8 = 2;
 
 /// Captures the process's log output. Only one test uses it.

@@ -30,7 +30,7 @@ fn restore(target: &RestoreTarget, bytes: &[u8]) -> Result<(), RestoreError> {
     target.restore(ArchiveReader::open(bytes).unwrap(), |_| Ok(set("restored", 1)))
 }
 
-/// Admits every node that asks to join at `store`.
+/// Accepts every join request sent to `store`.
 fn admit_all(store: &Store) {
     let mut requests = store.take_join_requests().unwrap();
     tokio::spawn(async move {

@@ -1,4 +1,4 @@
-//! Clusters of several nodes in one process, over real TLS on loopback.
+//! In-process multi-node clusters that use real TLS over loopback.
 
 use std::{
     collections::BTreeMap,

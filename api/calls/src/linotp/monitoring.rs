@@ -21,7 +21,7 @@ use tessera_core::license::Volume;
 pub(crate) const REALMS: &[Param] = &[optional(
     "realms",
     Text,
-    "comma-separated realms; all if omitted; `*` also includes tokens without a realm",
+    "comma-separated realms (default: all); `*` also includes tokens without a realm",
 )];
 
 fn realms(call: &Call) -> String {
@@ -87,7 +87,7 @@ struct Config {
     passwdresolver: usize,
     policies: usize,
     realms: usize,
-    /// Entries that belong to no resolver, realm or policy.
+    /// The number of entries that do not belong to a resolver, realm or policy.
     netto: usize,
 }
 
@@ -128,7 +128,7 @@ pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const LICENSE: Doc =
-    Doc::new("Shows how much of the subscription is used.", &[value::<Members<AnyJson>>()]).notes(
+    Doc::new("Shows the current subscription usage.", &[value::<Members<AnyJson>>()]).notes(
         "Returns `token-num`, `token-active` and `token-left`, or their `user` equivalents. Without a valid \
          subscription (none is required), `valid` is false and `message` gives the reason.",
     );

@@ -131,7 +131,7 @@ pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
     delete(&call, &DELETE_ALL, UnixMillis(u64::MAX)).await
 }
 
-pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a date.", &[value::<u64>()])
+pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports before a given date.", &[value::<u64>()])
     .takes(&[&[required("date", Text, "earliest date to keep, `YYYY-MM-DD`"), REALMS, STATUS]]);
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {

@@ -13,4 +13,4 @@ use tessera_api_http::endpoint_doc::{Param, Secret, optional};
 
 /// The parameter shared by all calls that require a session.
 const SESSION: &[Param] =
-    &[optional("session", Secret, "the value of the cookie `user_selfservice` or `userauthcookie`")];
+    &[optional("session", Secret, "the value of the `user_selfservice` or `userauthcookie` cookie")];

@@ -1,5 +1,5 @@
-//! `/validate`: user authentication. Refusals are reported as a failed login, without a reason. A request that could
-//! not be decided gets a 503, which means that the outcome is unknown.
+//! `/validate`: user authentication. Refusals are reported as a failed login, without a reason. If the node cannot
+//! reach a decision, it returns 503, which means that the outcome is unknown.
 
 pub(crate) mod check;
 pub(crate) mod check_s;

@@ -1,4 +1,4 @@
-//! Endpoints that plugins call with a service account, which is an administrator.
+//! Endpoints that plugins call using a service account (an administrator account).
 
 use http::StatusCode;
 use serde_json::{Value, json};

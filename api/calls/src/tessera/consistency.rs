@@ -59,7 +59,7 @@ pub(crate) async fn states(call: Call) -> Result<Reply, Failure> {
 #[derive(Serialize, JsonSchema)]
 struct NodeComparison {
     id: u64,
-    /// `null` when the node did not answer in time.
+    /// `null` if the node did not respond in time.
     index: Option<u64>,
     digest: Option<String>,
     equal: bool,
@@ -68,14 +68,14 @@ struct NodeComparison {
 #[derive(Serialize, JsonSchema)]
 struct Comparison {
     node: u64,
-    /// Whether all nodes that answered hold the same state as this one.
+    /// Whether all responding nodes have the same state as this node.
     equal: bool,
-    /// Whether all nodes answered.
+    /// Whether all nodes responded.
     complete: bool,
     nodes: Vec<NodeComparison>,
 }
 
-pub(crate) const COMPARE: Doc = Doc::new("Compares the states of all nodes.", &[value::<Comparison>()])
+pub(crate) const COMPARE: Doc = Doc::new("Compares state across all nodes.", &[value::<Comparison>()])
     .takes(&[&[optional("limit", Number, "seconds to wait for slow nodes")]]);
 
 /// Creates a checkpoint and compares all nodes' states at it, waiting up to `limit` seconds.
@@ -139,12 +139,11 @@ struct Row {
 }
 
 pub(crate) const HISTORY: Doc =
-    Doc::new("Verifies a batch of this node's audit log.", &[value::<History>(), value::<Row>()]).takes(&[
-        &[
+    Doc::new("Verifies a batch of rows in this node's audit log.", &[value::<History>(), value::<Row>()])
+        .takes(&[&[
             optional("from", Number, "first row to verify"),
             optional("row", Number, "only return the hash of this row"),
-        ],
-    ]);
+        ]]);
 
 /// Recomputes a batch of this node's audit log hash chain, starting at row `from`. With `row`, returns that row's hash
 /// instead. Works without quorum.

@@ -13,7 +13,7 @@ use sha2::Sha256;
 
 /// `{"alg":"HS256","typ":"JWT"}`.
 const HEADER: &str = "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9";
-/// The longest token accepted; ours have about 500 characters.
+/// The maximum token length. Tokens issued by Tessera are about 500 characters long.
 const LENGTH_MAX: usize = 4096;
 
 /// The owner of a session.
@@ -33,7 +33,7 @@ pub struct Subject {
     pub user_id: String,
 }
 
-/// The claims of a session token; times in seconds since 1970.
+/// The claims of a session token. Times are Unix timestamps in seconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claims {
     /// Always false: there is no step-up login.
@@ -137,7 +137,7 @@ mod tests {
 
     const KEY: &[u8] = b"0123456789abcdef0123456789abcdef";
 
-    /// Made with Python's `hmac`, `hashlib` and `base64`:
+    /// Generated with Python's `hmac`, `hashlib` and `base64`:
     /// `h = b64(b'{"alg":"HS256","typ":"JWT"}'); p = b64(claims); h.p.b64(hmac.new(key, h.p, sha256).digest())`.
     const VECTOR: &str = include_str!("../../../tests/data/session.jwt");
 

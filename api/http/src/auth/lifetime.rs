@@ -15,7 +15,7 @@ pub struct Lifetime {
     pub expires: u64,
     /// A token is renewed when its remaining lifetime drops below this; 0 disables renewal.
     pub refresh: u64,
-    /// How long after the sign-in a session ends, however often it is renewed.
+    /// The maximum session lifetime from sign-in, regardless of renewals.
     pub max: u64,
 }
 

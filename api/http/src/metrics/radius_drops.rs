@@ -10,7 +10,7 @@ use tessera_core::time::UnixMillis;
 use super::drop_reason::DropReason;
 use crate::language::Language;
 
-/// Each drop reason is logged at most once per this interval, so that an attacker cannot flood the log.
+/// The minimum interval between log lines for each drop reason, so that an attacker cannot flood the log.
 const LOG_INTERVAL_SECONDS: u64 = 10;
 /// How long a dropped packet is shown to administrators.
 const RETENTION_SECONDS: u64 = 600;

@@ -51,7 +51,7 @@ impl FailureContext {
         failure: Failure,
     ) -> Result<(Refusal, u64, Option<StatusCode>), Reply> {
         match failure {
-            Failure::Run(error) => Err(error::run_error(&error)),
+            Failure::Run(error) => Err(error::reply_for_run_error(&error)),
             Failure::Refused { refusal, id } => Ok((refusal, id, None)),
             Failure::Status { refusal, status } => Ok((refusal, 1, Some(status))),
             Failure::Unaudited(refusal) => {
@@ -69,7 +69,7 @@ impl FailureContext {
                 };
                 let rejected = RejectedRequest { refusal: refusal.clone(), serial, user };
                 let audited = guarded::run(shared, &self.limit_state, rejected, &caller).await;
-                audited.map_err(|error| error::run_error(&error)).map(|_| (refusal, 1, None))
+                audited.map_err(|error| error::reply_for_run_error(&error)).map(|_| (refusal, 1, None))
             }
         }
     }

@@ -24,7 +24,7 @@ pub(super) struct TooLong;
 /// The reply format selected by the `qr` parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QrFormat {
-    /// An `<img>` element alone.
+    /// A bare `<img>` element.
     Image,
     /// The PNG file.
     Png,

@@ -1,4 +1,4 @@
-//! The XML replies to file uploads. Unlike in LinOTP, text in them is escaped.
+//! XML replies for file uploads. Unlike LinOTP, Tessera escapes their text.
 
 use http::header::HeaderValue;
 
@@ -6,7 +6,7 @@ use super::{PRODUCT, Reply, ReplyOutcome, escape};
 
 const XML: HeaderValue = HeaderValue::from_static("text/xml; charset=utf-8");
 
-/// Renders a success with optional extra fields.
+/// Renders a success reply with optional extra fields.
 pub fn xml_success(value: &str, options: &[(&str, String)]) -> Reply {
     let mut members = String::new();
     for (name, text) in options {

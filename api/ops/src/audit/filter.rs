@@ -31,9 +31,9 @@ pub const PARAMS: &[Param] = &[
     optional(
         "from",
         Text,
-        "Tessera extension: first day with `time=days`, in the site's time zone, such as `2026-11-21`",
+        "Tessera extension: start date for `time=days`, in the site's time zone, such as `2026-11-21`",
     ),
-    optional("to", Text, "Tessera extension: last day with `time=days`"),
+    optional("to", Text, "Tessera extension: end date for `time=days`"),
     optional("looked", Flag, "Tessera extension: `false` omits read-only events"),
 ];
 

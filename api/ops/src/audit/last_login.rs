@@ -1,4 +1,4 @@
-//! The last login of a user.
+//! Looks up a user's last login.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;

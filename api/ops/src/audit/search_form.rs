@@ -87,9 +87,9 @@ pub struct Search {
     pub text: String,
     pub events: EventFilter,
     pub time: TimeFilter,
-    /// The first day, `2026-11-21`; may be empty.
+    /// The start date, such as `2026-11-21`; may be empty.
     pub from: String,
-    /// The last day, in the same format.
+    /// The end date (inclusive), in the same format.
     pub to: String,
     /// Whether to include read-only events.
     pub include_reads: bool,

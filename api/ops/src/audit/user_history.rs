@@ -1,4 +1,4 @@
-//! A user's own rows of the audit log.
+//! A user's own audit log entries.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;

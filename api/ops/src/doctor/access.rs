@@ -38,7 +38,7 @@ pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) ->
     let (effect, fix) = match setting {
         SafeDefault::UserserviceFactor => (
             language.say(
-                "/userservice can change tokens without a recent second factor",
+                "/userservice can change tokens without recent verification",
                 "/userservice kann Token ändern, ohne den zweiten Faktor erneut abzufragen",
             ),
             language.say(
@@ -52,7 +52,7 @@ pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) ->
                 "Passkeys werden von jeder Website unterhalb der Domain in fido2_rp_id akzeptiert",
             ),
             language.say(
-                "List your login pages in the policy action fido2_origins, then turn the setting on.",
+                "List your login pages in the fido2_origins policy action, then turn the setting on.",
                 "Tragen Sie Ihre Anmeldeseiten in der Aktion fido2_origins ein und aktivieren Sie dann die Einstellung.",
             ),
         ),
@@ -62,7 +62,7 @@ pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) ->
                 "Eine otppin-Richtlinie für alle Realms gilt auch für Administratoren",
             ),
             language.say(
-                "Make sure that administrators know the PINs of their tokens, then turn the setting on.",
+                "Make sure that administrators know their own token PINs, then turn the setting on.",
                 "Stellen Sie sicher, dass Administratoren die PIN ihrer Token kennen, und schalten Sie dann die Einstellung ein.",
             ),
         ),
@@ -179,8 +179,8 @@ pub(crate) fn unchecked_resolver(language: Language, resolver: &ResolverName) ->
         ),
         fix: say!(
             language,
-            "Repair the resolver, or remove it from realm {ADMIN_REALM}.",
-            "Reparieren Sie den Resolver, oder entfernen Sie ihn aus dem Realm {ADMIN_REALM}."
+            "Fix the resolver, or remove it from realm {ADMIN_REALM}.",
+            "Korrigieren Sie den Resolver oder entfernen Sie ihn aus dem Realm {ADMIN_REALM}."
         ),
         command: None,
     }

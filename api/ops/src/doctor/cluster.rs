@@ -112,7 +112,7 @@ pub(crate) fn no_spare_voter(language: Language, voters: usize, unreachable: &[u
     }
     let message = say!(
         language,
-        "The cluster has no spare voter ({voters} in total): one failure loses quorum and stops all logins.",
+        "The cluster has no spare voter ({voters} in total): if one fails, quorum is lost and all logins stop.",
         "Der Cluster hat keinen stimmberechtigten Knoten in Reserve (insgesamt {voters}): Bei einem Ausfall geht das \
          Quorum verloren und Anmeldungen sind nicht mehr möglich."
     );
@@ -127,7 +127,7 @@ pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
     let listed = node_list(language, nodes);
     let message = say!(
         language,
-        "Failed to reach {listed}; the certificates there were not checked.",
+        "Failed to reach {listed}; those certificates were not checked.",
         "Keine Antwort von {listed}; die Zertifikate wurden dort nicht geprüft."
     );
     node_finding(nodes, message, restart_advice(language))

@@ -30,7 +30,7 @@ impl RiskyPolicy<'_> {
         if let Some(SharedResolver { policy_realm: named, other }) = shared {
             message.push_str(&say!(
                 language,
-                " It refers to realm {named}, so it also applies to users who have their token in realm {other}.",
+                " It refers to realm {named}, so it also applies to users whose token is in realm {other}.",
                 " Sie bezieht sich auf den Realm {named} und gilt daher auch für Benutzer, die ihr Token im Realm {other} haben."
             ));
         }
@@ -85,7 +85,7 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
             "erlaubt Benutzern ohne Token die Anmeldung mit beliebigem Passwort",
         ),
         PolicyRisk::Autoenrollment => language.say(
-            "enrolls a user's first token with the password alone",
+            "requires only a password to enroll a user's first token",
             "verlangt zum Einrichten des ersten Tokens nur das Passwort",
         ),
         PolicyRisk::AutoassignmentWithoutPassword => language.say(
@@ -105,7 +105,7 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
             "lässt Benutzer ihre Token allein mit dem Passwort ändern",
         ),
         PolicyRisk::FreshFactorOff { has_mfa_login: true } => language.say(
-            "lets an open self-service session change tokens without a recent second factor",
+            "lets an open self-service session change tokens without recent verification",
             "erlaubt Token-Änderungen im Self-Service ohne erneute Abfrage des zweiten Faktors",
         ),
         PolicyRisk::StaticEnrollment => language.say(

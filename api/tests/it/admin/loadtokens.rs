@@ -82,7 +82,7 @@ pub(crate) async fn upload_imports_tokens_and_replies_in_xml(server: &Server) {
     let check = format!("/validate/check_s?serial=A1&pass={}", OTPS[0]);
     assert_eq!(server.get(&check).await.value(), true);
 
-    // Importing again keeps the counters of tokens that exist.
+    // Re-importing preserves the counters of existing tokens.
     let again = upload(server, Some(&admin), &parameters, Some(oath_csv().as_bytes())).await;
     assert!(again.text().contains("<imported>2</imported>"), "{}", again.text());
     assert_eq!(serials(&admin).await, ["A1", "A2"]);

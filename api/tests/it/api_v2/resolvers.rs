@@ -1,4 +1,4 @@
-//! `/api/v2/resolvers/`, their users, and one user.
+//! `/api/v2/resolvers/`, including user lists and single-user lookups.
 
 use serde_json::{Value, json};
 

@@ -76,7 +76,7 @@ pub(crate) async fn get_by_serial(server: &Server) {
     assert_eq!(admin.get("/api/v2/tokens/H*").await.error().0, -311);
 }
 
-/// A realm that administrators may not see gives 403; a token they may not see looks like an unknown one.
+/// An inaccessible realm returns 403; an inaccessible token is treated as unknown.
 pub(crate) async fn permissions_are_enforced(server: &Server) {
     let admin = tokens(server).await;
     let other = "realm=other&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres";

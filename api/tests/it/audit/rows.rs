@@ -1,4 +1,4 @@
-//! Which calls are written to the audit log.
+//! Tests which calls are written to the audit log.
 
 use serde_json::Value;
 use tessera_core::audit::HistoryRow;

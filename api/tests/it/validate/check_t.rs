@@ -1,5 +1,4 @@
-//! `/validate/check_t` and `/validate/check_status`, with an OCRA token. The key and the
-//! values are those of RFC 6287 appendix C.1.
+//! `/validate/check_t` and `/validate/check_status` with an OCRA token. Test vectors are from RFC 6287 appendix C.1.
 
 use serde_json::{Value, json};
 

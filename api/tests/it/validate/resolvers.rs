@@ -123,7 +123,7 @@ async fn login_succeeds_when_several_resolvers_fail() {
     assert_eq!(answer.value(), true);
 }
 
-/// Uses the same requests as LinOTP's web interface.
+/// Sends the same requests as LinOTP's web interface.
 #[tokio::test(flavor = "multi_thread")]
 async fn imported_users_can_log_in_until_removed() {
     let server = Server::start().await;

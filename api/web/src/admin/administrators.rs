@@ -1,4 +1,4 @@
-//! `/manage/administrators`: administrators and their rights.
+//! `/manage/administrators`: administrators and their permissions.
 
 pub(crate) mod handler;
 mod view;

@@ -1,4 +1,4 @@
-//! `/manage/cluster`: the health of the cluster, and operations on its nodes.
+//! `/manage/cluster`: cluster health and node operations.
 
 pub(crate) mod actions;
 pub(crate) mod add_node;

@@ -1,4 +1,4 @@
-//! The context of every admin page: the administrator's rights, the navigation and the cluster's health.
+//! Context shared by all admin pages: permissions, navigation and cluster health.
 
 use maud::Markup;
 use tessera_api_http::call::Call;

@@ -1,4 +1,4 @@
-//! `/manage/doctor`: the findings of the configuration checks.
+//! `/manage/doctor`: configuration check results.
 
 pub mod handler;
 pub(crate) mod view;

@@ -4,7 +4,7 @@ use tessera_api_http::language::Language;
 use tessera_core::fields::Field;
 use tessera_core::message::provider_class::ProviderClass;
 
-/// A tuple of the field keys it applies to, the German label and the German help text.
+/// Field keys, German label and German help text.
 type Translation = (&'static [&'static str], &'static str, &'static str);
 
 const CA_HELP: &str = "PEM-Format. Leer lassen, um die CAs der Knoten zu verwenden.";
@@ -88,11 +88,11 @@ const PROVIDER: &[Translation] = &[
         "Jeder Knoten, der Anmeldungen annimmt, braucht diese Datei und ein Modem.",
     ),
     (&["SMSC"], "Nummer der SMS-Zentrale", "Standard: die Nummer auf der SIM-Karte"),
-    (&["file"], "Datei", "Sie enthält die letzte Nachricht. Nicht für echte Codes."),
+    (&["file"], "Datei", "Enthält die letzte Nachricht. Nur für Tests geeignet."),
     (&["here"], "Verzeichnis", "Standard: das Verzeichnis des Knotens"),
     (&["EMAIL_SUBJECT"], "Betreff", "Gilt, sofern keine Richtlinie den Betreff festlegt"),
     (&["SMTP_PORT"], "Port", "Standard: 587 mit STARTTLS, 465 mit TLS, sonst 25"),
-    (&["TEMPLATE"], "Vorlage", "Eine ganze E-Mail mit ${otp} darin, oder file://otp.eml."),
+    (&["TEMPLATE"], "Vorlage", "Eine vollständige E-Mail mit ${otp} oder file://otp.eml."),
     (&["HELLO_NAME"], "EHLO-Name", "Standard: der Hostname"),
     (&["server_url"], "URL des Sprachdienstes", ""),
     (&["twilioConfig.accountSid"], "Account SID bei Twilio", ""),
@@ -109,12 +109,12 @@ const REST_SMS: &[Translation] = &[
     (&["SMS_TEXT_KEY"], "Pfad zum Text", "Zum Beispiel text oder messages[0].text"),
 ];
 
-/// Returns the label and help of a resolver field.
+/// Returns the label and help text for a resolver field.
 pub(crate) fn resolver(language: Language, field: &Field) -> (&'static str, &'static str) {
     translate(language, field, find(RESOLVER, field))
 }
 
-/// Returns the label and help of a provider field.
+/// Returns the label and help text for a provider field.
 pub(crate) fn provider(
     language: Language,
     class: ProviderClass,

@@ -54,7 +54,7 @@ pub(crate) fn message(
         // No undo: these actions affect all of a user's tokens, whose previous states may have differed.
         "unblock" => ("enabled", "aktiviert", ""),
         "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
-        "sign-out" => ("is signed out everywhere", "ist überall abgemeldet", ""),
+        "sign-out" => ("was signed out everywhere", "ist überall abgemeldet", ""),
         "remove" => ("deleted", "gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
         "edit" => ("changed", "geändert", ""),

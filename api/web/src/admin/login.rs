@@ -1,4 +1,4 @@
-//! `/manage/login`: sign-in, sign-out and the choice of language.
+//! `/manage/login`: sign-in, sign-out and language selection.
 
 pub(crate) mod handler;
 mod view;

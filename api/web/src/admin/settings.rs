@@ -1,4 +1,4 @@
-//! `/manage/settings`: the settings of the cluster.
+//! `/manage/settings`: cluster-wide settings.
 
 mod catalogue;
 pub(crate) mod handler;

@@ -1,4 +1,4 @@
-//! `/manage/tokens/import`: the import of token files.
+//! `/manage/tokens/import`: token file import.
 
 pub(crate) mod handler;
 mod view;

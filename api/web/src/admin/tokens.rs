@@ -1,4 +1,4 @@
-//! `/manage/tokens`: the token list and the details of a token.
+//! `/manage/tokens`: the token list and token details.
 
 mod actions;
 mod bulk;

@@ -1,4 +1,4 @@
-//! `/manage/users`: user search and the details of a user.
+//! `/manage/users`: user search and user details.
 
 mod diagnosis;
 pub(crate) mod handler;

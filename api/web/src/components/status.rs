@@ -4,15 +4,15 @@ use maud::{Markup, Render, html};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StatusStyle {
-    /// A dot.
+    /// Shown as a dot.
     Healthy,
     /// A ring, for disabled or neutral states.
     Off,
     /// A dashed ring, for pending states.
     New,
-    /// A diamond.
+    /// Shown as a diamond.
     Warn,
-    /// A square.
+    /// Shown as a square.
     Error,
 }
 

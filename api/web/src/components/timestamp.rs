@@ -47,7 +47,7 @@ impl Timestamp {
         format!("{:02}:{:02}", self.hour, self.minute)
     }
 
-    /// Renders the time for today, and the date otherwise.
+    /// Renders the time if the timestamp is from today, or the date otherwise.
     pub(crate) fn short(&self, language: Language) -> Markup {
         let text = match self.day {
             Day::Today => self.time_of_day(),

@@ -1,4 +1,4 @@
-//! The context of every self-service page: the user's account, and helpers for forms and errors.
+//! Context shared by all self-service pages: the user's account, and helpers for forms and errors.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;

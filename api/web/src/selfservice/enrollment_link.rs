@@ -1,4 +1,4 @@
-//! `/selfservice/link`: the target of one-time enrollment links.
+//! `/selfservice/link`: the landing page for one-time enrollment links.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;

@@ -216,8 +216,8 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
             "Weitere Anmeldemethoden sind nicht erlaubt. Löschen Sie eine oder wenden Sie sich an Ihren Helpdesk.",
         ),
         FormError::RateLimited => (
-            "Too many requests or codes were sent to you. Try again later, or ask your helpdesk.",
-            "Es wurden zu viele Anfragen oder Codes gesendet. Versuchen Sie es später, oder fragen Sie Ihren Helpdesk.",
+            "Too many requests or codes were sent to you. Try again later or contact your helpdesk.",
+            "Es wurden zu viele Anfragen oder Codes gesendet. Versuchen Sie es später erneut oder fragen Sie den Helpdesk.",
         ),
         FormError::TokenUnavailable => (
             "No available token matches this number. Check it and try again.",

@@ -1,4 +1,4 @@
-//! `/auth`: pages that test a login.
+//! `/auth`: test login pages.
 
 pub(crate) mod handler;
 mod view;

@@ -1,4 +1,4 @@
-//! `/selfservice/tokens/{serial}`: one of the user's tokens.
+//! `/selfservice/tokens/{serial}`: the token detail page.
 
 pub(crate) mod handler;
 pub(crate) mod view;

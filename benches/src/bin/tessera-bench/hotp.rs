@@ -47,7 +47,7 @@ pub(crate) fn format_otp(number: u32) -> String {
 mod tests {
     use super::*;
 
-    /// RFC 4226 appendix D.
+    /// Uses the test vectors from RFC 4226 appendix D.
     #[test]
     fn matches_the_rfc_test_vectors() {
         let hotp = Hotp::new(b"12345678901234567890").unwrap();

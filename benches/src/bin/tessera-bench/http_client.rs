@@ -1,5 +1,4 @@
-//! A minimal HTTP/1.1 client on plain hyper, so that the load generator leaves the CPU to the servers it
-//! measures.
+//! A minimal HTTP/1.1 client built directly on hyper, to leave as much CPU as possible for the servers under test.
 
 use std::sync::Arc;
 use std::time::Duration;

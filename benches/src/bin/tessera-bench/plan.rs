@@ -60,7 +60,6 @@ pub(crate) enum RequestKind {
     Replay,
 }
 
-/// A request to be sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Step {
     pub(crate) kind: RequestKind,
@@ -68,7 +67,6 @@ pub(crate) struct Step {
     pub(crate) otp: String,
 }
 
-/// The outcome of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
     Verdict(Verdict),
@@ -179,7 +177,7 @@ impl Plan {
         }
     }
 
-    /// Returns the login name of the request's token owner.
+    /// Returns the login name of the user who owns the request's token.
     pub(crate) fn login(&self, step: &Step) -> &str {
         self.tokens.get(step.token).map_or("", |token| token.login.as_str())
     }

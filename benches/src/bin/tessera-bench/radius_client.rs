@@ -40,7 +40,7 @@ fn random() -> anyhow::Result<[u8; 16]> {
     Ok(bytes)
 }
 
-/// One client's socket for one node.
+/// A socket that connects a simulated client to a node.
 pub(crate) struct RadiusSocket {
     socket: UdpSocket,
     secret: Secret,

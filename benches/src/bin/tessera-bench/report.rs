@@ -78,7 +78,7 @@ impl Report {
         }
     }
 
-    /// Prints the result on standard output.
+    /// Prints the results to standard output.
     pub(crate) fn print(&self, json: bool) -> io::Result<()> {
         let mut out = io::stdout().lock();
         if json {

@@ -14,10 +14,10 @@ use crate::plan::BenchToken;
 
 pub(crate) const REALM: &str = "bench";
 const RESOLVER: &str = "benchres";
-/// The setting for the fail counter limit of new tokens.
+/// Configuration key for the fail counter limit of new tokens.
 const FAIL_LIMIT_KEY: &str = "DefaultMaxFailCount";
 const FAIL_LIMIT: &str = "1000000000";
-/// The setting for the look-ahead window of new tokens.
+/// Configuration key for the look-ahead window of new tokens.
 const WINDOW_KEY: &str = "DefaultCountWindow";
 /// Minimum number of upcoming counters that a deliberately wrong OTP is checked against.
 const WINDOW_MIN: u64 = 32;
@@ -30,7 +30,7 @@ const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 /// The enrolled tokens for a run.
 pub(crate) struct TokenPool {
     pub(crate) tokens: Vec<BenchToken>,
-    /// The number of upcoming counters that a wrong OTP must not match.
+    /// Number of upcoming OTPs to avoid when generating a deliberately wrong one.
     pub(crate) window: u64,
     /// Total time spent enrolling.
     pub(crate) enrollment: Duration,
@@ -68,7 +68,7 @@ pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<Toke
     std::fs::write(&path, passwd_lines(args.users))
         .with_context(|| format!("failed to write {}", path.display()))?;
     let path = path.canonicalize().with_context(|| format!("failed to resolve {}", path.display()))?;
-    let file_name = path.to_str().context("the path of the user file is not UTF-8")?;
+    let file_name = path.to_str().context("the user file path is not valid UTF-8")?;
     client.set_passwd_resolver(RESOLVER, file_name).await.context("failed to create the resolver")?;
     let spec = passwd_resolver_spec(RESOLVER);
     client.set_realm(REALM, &[spec.as_str()]).await.context("failed to create the realm")?;

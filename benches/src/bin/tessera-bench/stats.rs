@@ -8,7 +8,7 @@ use hdrhistogram::Histogram;
 
 /// Latencies are clamped to this many microseconds.
 const LATENCY_MAX_US: u64 = 600_000_000;
-/// Maximum number of unexpected verdicts described in the report. All of them are counted.
+/// Maximum number of unexpected verdicts to list in the report. The rest are only counted.
 const SAMPLES_MAX: usize = 5;
 
 /// Request counts for one node.
@@ -33,7 +33,7 @@ pub(crate) struct Stats {
     pub(crate) nodes: Vec<NodeCounts>,
     /// Latencies of the requests that returned the expected verdict, in microseconds.
     pub(crate) latency: Histogram<u64>,
-    /// Descriptions of the first unexpected verdicts.
+    /// Descriptions of the first few unexpected verdicts.
     pub(crate) samples: Vec<String>,
 }
 

@@ -7,7 +7,7 @@ use serde::Deserialize;
 pub(crate) enum Verdict {
     Accepted,
     Refused,
-    /// A well-formed HTTP reply without a verdict: an error envelope or something else.
+    /// A well-formed HTTP reply that contains no verdict, such as an error envelope.
     Unreadable,
 }
 

@@ -153,7 +153,7 @@ impl Worker {
             StatsBucket::Unexpected => {
                 let url = self.targets.get(node).map_or("", |target| target.url.as_str());
                 let login = self.plan.login(step);
-                stats.add_unexpected(|| format!("{:?} OTP of {login} at {url}: {outcome:?}", step.kind));
+                stats.add_unexpected(|| format!("{:?} OTP for {login} at {url}: {outcome:?}", step.kind));
             }
             StatsBucket::Good | StatsBucket::Settled | StatsBucket::Error => {}
         }

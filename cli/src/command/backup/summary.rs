@@ -8,7 +8,7 @@ use tessera_node::backup::{BackupContents, KeyReport};
 use super::{display_time, rfc3339};
 use crate::output::{self, Format};
 
-/// Prints the summary. `checked` is true if decrypting the backup's secrets was attempted.
+/// Prints the summary. `checked` is true if the command tried to decrypt the backup's secrets.
 pub(super) fn show(
     format: Format,
     path: &Path,

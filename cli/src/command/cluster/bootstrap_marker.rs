@@ -138,7 +138,7 @@ impl Marker {
                 self.foreign_seen_at = Some(Instant::now());
                 return Err(recovery_message(Some(&self.name)));
             }
-            (Ok(_), Ok(None)) => return Err(format!("the ConfigMap {} has just been deleted", self.name)),
+            (Ok(_), Ok(None)) => return Err(format!("the ConfigMap {} was deleted concurrently", self.name)),
             (Ok(_), Err(ApiError::Transient(problem))) => return Err(problem),
             (Err(_), _) if self.exists => return Err(recovery_message(Some(&self.name))),
             (Err(ApiError::Permanent(problem)), Ok(None) | Err(ApiError::Permanent(_))) => problem,
@@ -370,7 +370,7 @@ mod tests {
             Self { url, stored, fault }
         }
 
-        /// Returns the marker as seen by a freshly started machine with this volume.
+        /// Returns the marker as seen by a freshly started machine that uses the given volume.
         fn marker(&self, volume: &Path) -> Marker {
             let ca = tessera_node::tls::new_ca("0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10").unwrap();
             for (name, text) in [("ca.crt", &*ca.certificate_pem), ("namespace", "login"), ("token", "t0ken")]

@@ -127,7 +127,7 @@ async fn wait_until_ready(
         return output::result(connection.format(), &pending, &json!({ "node": id, "ready": false }));
     }
     let client = connection.anonymous_at(std::slice::from_ref(url))?;
-    let action = format!("the start of node {id}");
+    let action = format!("node {id} to start");
     let waiting = progress::wait(&action, Duration::from_secs(seconds), async || {
         if let Some(reason) = start_request::refusal(&config.node.data_dir) {
             anyhow::bail!("the cluster rejected node {id}: {reason}");

@@ -1,4 +1,4 @@
-//! `tessera cluster provision`: make a machine a cluster member without an operator.
+//! `tessera cluster provision`: add a machine to a cluster without operator intervention.
 //!
 //! The command runs before the server, in an init container or a systemd unit, and holds secrets that the
 //! server does not need: the CA's private key and administrator credentials. On an existing member it only
@@ -199,7 +199,7 @@ impl Machine {
         let config = NodeConfig::load(&options.config, std::env::vars().chain(id_override))?;
         let Some(id_file) = config.node.id_file.clone() else {
             let text = format!(
-                "{} must set `node.id_file`, the file that receives the node ID",
+                "{} must set `node.id_file`, the file that stores the node ID",
                 options.config.display()
             );
             return Err(UsageError(text).into());

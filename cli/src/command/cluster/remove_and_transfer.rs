@@ -82,7 +82,7 @@ impl Leave {
         let urls = connection.urls()?;
         let [_] = urls.as_slice() else {
             return Err(UsageError(
-                "leave requires exactly one --url: the URL of the node to remove".to_owned(),
+                "`leave` requires exactly one --url: the URL of the node to remove".to_owned(),
             )
             .into());
         };

@@ -56,7 +56,7 @@ pub(super) struct Directory {
     state: State,
 }
 
-/// The seeds of the demo tokens, in hexadecimal. They are shown on purpose: a demo has no secrets.
+/// Hex-encoded seeds of the demo tokens. They are deliberately exposed, since demo data is not secret.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct DemoSeeds {
     pub(super) hotp_seed: String,
@@ -249,7 +249,7 @@ impl Directory {
     }
 }
 
-/// The advice given when the options conflict with the directory's existing cluster.
+/// Hint shown when the options conflict with the existing cluster in the directory.
 const CONFLICT_HINT: &str = "delete the directory, or choose another with --data-dir";
 
 impl State {

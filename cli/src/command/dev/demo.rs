@@ -35,7 +35,7 @@ pub(super) struct ExampleLogin {
     pub(super) next: String,
 }
 
-/// Creates the demo data unless it exists, and computes the next OTP of the HOTP token.
+/// Creates the demo data if it is missing, and computes the next OTP of the HOTP token.
 pub(super) async fn set_up(client: &Client, directory: &mut Directory) -> anyhow::Result<ExampleLogin> {
     client.login(ADMIN, directory.admin_password()).await?;
     let demo = match directory.demo() {

@@ -27,7 +27,7 @@ pub(super) struct Children {
 }
 
 impl Children {
-    /// Starts the server of every node.
+    /// Starts a server process for each node.
     pub(super) fn start(directory: &Directory) -> anyhow::Result<Self> {
         let stop = watch::Sender::new(false);
         let (exit_tx, exits) = mpsc::channel(16);
@@ -52,7 +52,7 @@ impl Children {
         Ok(children)
     }
 
-    /// Process ids in node order.
+    /// Returns the process IDs, ordered by node ID.
     pub(super) fn pids(&self) -> Vec<u32> {
         self.pids.clone()
     }

@@ -37,7 +37,7 @@ fn warning_text(policy: &Policy, existing: &[Policy], login: &str) -> Option<Str
     let mut text = format!(
         "This is the first policy in scope {scope}. Administrators can now do only what policies allow \
          in this scope{}. To keep full access, run:",
-        if restricts_cluster { " and in scope cluster" } else { "" }
+        if restricts_cluster { " and in the cluster scope" } else { "" }
     );
     for scope in restricted_scopes {
         let name = scope.replace('.', "_");

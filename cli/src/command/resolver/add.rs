@@ -98,7 +98,7 @@ fn pair(text: &str) -> Result<(String, String), String> {
 /// Resolver parameters by their API names.
 type Parameters = BTreeMap<String, String>;
 
-/// Personal attributes, which have the same names in all directories.
+/// User attributes whose names are the same in all directory types.
 const USER_ATTRIBUTES: [(&str, &str); 5] = [
     ("phone", "telephoneNumber"),
     ("mobile", "mobile"),
@@ -202,7 +202,7 @@ impl Add {
         })
     }
 
-    /// Completes a preset from `--set`, the other flags and prompts, in that order of precedence.
+    /// Fills in a preset from `--set`, the other flags and prompts, in that order of precedence.
     fn parameters(&self, kind: ResolverKind, mut all: Parameters) -> anyhow::Result<Parameters> {
         all.extend(self.set.iter().cloned());
         for field in resolver::fields(kind) {
@@ -238,7 +238,7 @@ impl Add {
     ) -> anyhow::Result<Option<(&'static str, Secret)>> {
         let Some(field) = by_role(fields, Role::Password) else { return Ok(None) };
         let account = by_role(fields, Role::Account).and_then(|account| parameters.get(account.key));
-        let suffix = if exists { " (empty keeps the current one)" } else { "" };
+        let suffix = if exists { " (leave blank to keep it)" } else { "" };
         let secret = match self.secret_file.as_deref() {
             None if account.is_none_or(String::is_empty) => Secret::new(""),
             None if exists && !prompt::is_interactive() => return Ok(None),

@@ -99,7 +99,7 @@ pub(crate) struct Import {
     /// aladdin-xml: hash algorithm for all tokens [default: inferred from the seed length]
     #[arg(long, value_name = "HASH")]
     hashlib: Option<String>,
-    /// dat: date from which the devices count time, such as 2000-01-01
+    /// dat: start date of the devices' clocks, such as 2000-01-01
     #[arg(long, value_name = "DATE")]
     start_date: Option<String>,
 }
@@ -255,7 +255,7 @@ impl Import {
         }
         let hidden = with_reason().count().saturating_sub(LISTED_MAX);
         if hidden > 0 {
-            output::line(&format!("and {hidden} more; use --report FILE to get all of them"));
+            output::line(&format!("and {hidden} more; use --report FILE for the full list"));
         }
         let totals: Vec<String> =
             counts.iter().map(|(outcome, count)| format!("{count} {outcome}")).collect();

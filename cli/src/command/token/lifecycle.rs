@@ -103,7 +103,7 @@ pub(crate) struct Selection {
 impl Selection {
     /// Whether the tokens have to be listed before they are changed.
     fn needs_listing(&self, change: Change) -> bool {
-        // A removal cannot be undone, so an interactive user sees the owner's tokens first.
+        // Removal is irreversible, so list the owner's tokens first when running interactively.
         let needs_confirmation =
             change == Change::Remove && self.owner.owner.is_some() && !self.yes && prompt::is_interactive();
         needs_confirmation || self.dry_run || self.is_filter(change)

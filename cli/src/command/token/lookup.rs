@@ -51,7 +51,7 @@ impl OtpTimeArgs {
         };
         let value = json!({ "serial": self.serial, "time": timestamp.time, "seconds": timestamp.span });
         let time = format_for_output(&timestamp.time, format_seconds);
-        output::result(format, &format!("{time} UTC, for {} seconds", timestamp.span), &value)
+        output::result(format, &format!("{time} UTC, valid for {} seconds", timestamp.span), &value)
     }
 }
 

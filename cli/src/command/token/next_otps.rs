@@ -26,7 +26,7 @@ impl Otp {
         };
         anyhow::ensure!(
             !values.is_empty(),
-            "no policy in scope gettoken allows you to retrieve OTPs for this token"
+            "no policy in the gettoken scope allows you to retrieve OTPs for this token"
         );
         match format {
             Format::Json => {

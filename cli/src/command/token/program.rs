@@ -21,7 +21,7 @@ pub(crate) use yubikey::ProgramYubikeys;
 
 use crate::output;
 
-/// Random bytes for a device's secret.
+/// Generates random bytes for a device secret.
 fn random<const N: usize>() -> anyhow::Result<Zeroizing<[u8; N]>> {
     let mut bytes = Zeroizing::new([0; N]);
     getrandom::fill(&mut *bytes)
@@ -47,7 +47,7 @@ fn next_device(description: &str) -> anyhow::Result<bool> {
     Ok(length > 0 && !line.trim().eq_ignore_ascii_case("x"))
 }
 
-/// Runs a vendor's program with this input and returns its output.
+/// Runs a vendor tool with the given input and returns its output.
 fn run(program: &Path, arguments: &[String], input: &str) -> anyhow::Result<String> {
     let name = program.display();
     let mut child = Command::new(program)

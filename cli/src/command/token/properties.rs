@@ -79,7 +79,7 @@ impl Set {
         }
         let changed = client.set_tokens(&selector, &settings).await?;
         let tokens = changed.values().copied().max().unwrap_or(0);
-        anyhow::ensure!(tokens > 0, "no token changed");
+        anyhow::ensure!(tokens > 0, "no tokens changed");
         print_changed(format, "changed", u64::try_from(tokens)?)
     }
 }
@@ -116,7 +116,7 @@ impl Limit {
             all.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
         if limits.is_empty() {
             return Err(UsageError(
-                "nothing to limit: pass --from, --until, --logins or --successes".to_owned(),
+                "no limits given: pass --from, --until, --logins or --successes".to_owned(),
             )
             .into());
         }
@@ -212,10 +212,10 @@ impl SetPin {
         let changed = client.set_tokens(&TokenSelector::serial(&self.serial), &[("pin", &self.pin)]).await?;
         anyhow::ensure!(
             changed.values().any(|count| *count > 0),
-            "the PIN of {} was not changed",
+            "the PIN for {} was not changed",
             self.serial
         );
-        output::result(format, &format!("PIN of {} set", self.serial), &json!({ "serial": self.serial }))
+        output::result(format, &format!("PIN set for {}", self.serial), &json!({ "serial": self.serial }))
     }
 
     /// Sets the PIN that is entered on the device.
@@ -223,7 +223,7 @@ impl SetPin {
         client.set_user_pin(&self.serial, &self.pin).await?;
         output::result(
             format,
-            &format!("device PIN of {} set", self.serial),
+            &format!("device PIN set for {}", self.serial),
             &json!({ "serial": self.serial }),
         )
     }

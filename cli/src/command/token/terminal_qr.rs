@@ -4,7 +4,7 @@ use qrcode::{Color, EcLevel, QrCode};
 
 /// Width of the blank border around the QR code, in modules, as required by ISO/IEC 18004.
 const QUIET_ZONE: usize = 4;
-/// Black on white whatever the terminal's colours: many cameras cannot read a light symbol on a dark background.
+/// Forces black on white regardless of the terminal theme, because many scanners cannot read inverted QR codes.
 const BLACK_ON_WHITE: &str = "\u{1b}[30;107m";
 const RESET_COLORS: &str = "\u{1b}[0m";
 

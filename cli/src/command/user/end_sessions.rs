@@ -20,7 +20,7 @@ impl EndSessions {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let user = UserRef { login: self.owner, realm: self.realm, resolver: None };
         let EndedSessions { sessions, links, administrator, .. } = client.end_sessions(&user).await?;
-        let suffix = if administrator { ", also as an administrator" } else { "" };
+        let suffix = if administrator { ", including admin sessions" } else { "" };
         let text = format!("{} is signed out{suffix}; self-service sessions ended: {sessions}", user.login);
         output::result(
             format,

@@ -57,7 +57,7 @@ const IO_TIMEOUT: Duration = Duration::from_secs(3);
 /// Limit on tracked accounts. Above it, accounts without a session are evicted.
 const ACCOUNTS_MAX: usize = 100;
 
-/// The sessions of a node, one for each account.
+/// This node's sessions, one per account.
 #[derive(Default)]
 pub(crate) struct Sessions(Mutex<Vec<(Arc<Account>, SharedSlot)>>);
 

@@ -16,7 +16,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
 /// The attribute that lists a user's groups, in Active Directory and with OpenLDAP's `memberof` overlay.
 pub(super) const MEMBER_OF: &str = "memberOf";
-/// Attributes with passwords and their hashes.
+/// Attributes that contain passwords or password hashes.
 const SECRET_ATTRS: [&str; 6] =
     ["userPassword", "unicodePwd", "ntPwdHistory", "lmPwdHistory", "sambaNTPassword", "sambaLMPassword"];
 
@@ -25,9 +25,9 @@ const SECRET_ATTRS: [&str; 6] =
 pub(super) enum UidType {
     /// The distinguished name.
     Dn,
-    /// The binary `objectGUID` of Active Directory, as 32 hex digits.
+    /// Active Directory's binary `objectGUID`, as 32 hex digits.
     ObjectGuid,
-    /// Another attribute.
+    /// Any other attribute.
     Attribute(String),
 }
 
@@ -44,11 +44,11 @@ pub(super) struct LdapConfig {
     /// The attribute that holds the login.
     pub(super) login_attribute: String,
     pub(super) filters: Filters,
-    /// LinOTP's field names and the attributes they are taken from.
+    /// Maps LinOTP field names to LDAP attributes.
     pub(super) attributes: BTreeMap<String, String>,
     /// Attributes that policies refer to by their LDAP names.
     pub(super) policy_attributes: Vec<String>,
-    /// The names by which policies refer to users' groups.
+    /// The attribute names that policies use for group membership.
     pub(super) groups: Vec<String>,
     pub(super) uid: UidType,
     /// Whether accounts can be disabled or expire, as in Active Directory.

@@ -31,7 +31,7 @@ const ADDRESSES_MAX: usize = 32;
 /// Replaces IPv6 addresses in URLs, because the library treats the brackets as part of the server name.
 const PLACEHOLDER_HOST: &str = "address.invalid";
 
-/// Result codes of a bind that concern the account and not the server (RFC 4511, appendix A).
+/// Bind result codes that indicate an account problem rather than a server failure (RFC 4511, appendix A).
 ///
 /// Besides `invalidCredentials`, these are the codes for locked, expired or invalid accounts. If they counted as server
 /// failures, one bad account could lock out all users.
@@ -59,7 +59,7 @@ pub(super) enum UserBindError {
     /// The password was sent, but the server gave no usable response.
     Unanswered {
         problem: ResolverFailure,
-        /// Whether the server has other addresses, which may work better.
+        /// Whether the server has other addresses to try.
         has_others: bool,
     },
 }
@@ -184,7 +184,7 @@ impl Connector {
         has_others
     }
 
-    /// Resolves the server's name and returns the first successful attempt on its addresses.
+    /// Resolves the host name and tries its addresses until one succeeds.
     async fn try_server<T, F>(
         &self,
         server: &Server,
@@ -286,7 +286,7 @@ impl Connector {
     }
 }
 
-/// Returns true if the result is about the account rather than a server failure.
+/// Returns true if the result indicates an account problem rather than a server failure.
 fn is_account_result(result: &LdapResult) -> bool {
     result.rc == 0 || ACCOUNT_CODES.contains(&result.rc)
 }

@@ -36,7 +36,7 @@ fn is_same_attribute(one: &str, other: &str) -> bool {
         || ALIASES.iter().any(|names| contains(names, one) && contains(names, other))
 }
 
-/// Marks an attribute of which Active Directory sends only some values, such as `member;range=0-1499`.
+/// Marks a partial value list from Active Directory, such as `member;range=0-1499`.
 const RANGE: &str = ";range=";
 
 impl Entry {
@@ -60,7 +60,7 @@ impl Entry {
     /// Returns the values of an attribute, ignoring the case of its name. If it has two names, the requested one is
     /// preferred.
     ///
-    /// In Active Directory `street` and `streetAddress` are two attributes.
+    /// In Active Directory `street` and `streetAddress` are distinct attributes.
     fn values(&self, attribute: &str) -> &[Vec<u8>] {
         let find_by = |predicate: fn(&str, &str) -> bool| {
             self.attributes.iter().find(move |(name, _)| {
@@ -79,7 +79,7 @@ impl Entry {
         })
     }
 
-    /// Returns the attribute's first value. Binary values, and always `objectGUID`, are hex-encoded.
+    /// Returns the attribute's first value. Binary values and `objectGUID` are always hex-encoded.
     pub(super) fn first_value(&self, attribute: &str) -> Option<String> {
         self.values(attribute).first().map(|value| value_to_string(attribute, value))
     }
@@ -198,7 +198,7 @@ mod tests {
         }
     }
 
-    /// Active Directory sends long lists in parts.
+    /// Active Directory sends long lists in chunks.
     #[test]
     fn detects_truncated_attributes() {
         for (name, is_truncated) in
@@ -213,7 +213,7 @@ mod tests {
         }
     }
 
-    /// Changes or truncates the entry at every byte.
+    /// Corrupts or truncates the entry at every byte offset.
     #[test]
     fn corrupt_entries_do_not_panic() {
         for position in 0..ENTRY.len() {

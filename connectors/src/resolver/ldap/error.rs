@@ -5,7 +5,7 @@ use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 
 use crate::resolver::failure_cause::{io_failure, tls_cause};
 
-/// `noSuchObject`: the base of the search does not exist.
+/// `noSuchObject`: the search base does not exist.
 pub(super) const NO_SUCH_OBJECT: u32 = 32;
 /// `invalidDNSyntax`.
 pub(super) const INVALID_DN: u32 = 34;
@@ -16,10 +16,10 @@ pub(super) enum DirectoryError {
     /// All servers failed. Contains the reason for each.
     #[error("all LDAP servers failed: {0}")]
     NoServer(ResolverFailure),
-    /// The service account, or the anonymous bind, was refused.
+    /// The server rejected the service account bind or anonymous bind.
     #[error("{0}")]
     Refused(ResolverFailure),
-    /// The directory answered with an error.
+    /// The directory returned an error.
     #[error("the LDAP server returned {text}")]
     Result {
         /// The result code (RFC 4511, appendix A).

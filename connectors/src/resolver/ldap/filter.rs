@@ -15,14 +15,14 @@ const NOW_PLACEHOLDER: &str = "%(now)s";
 /// The Unix epoch in Active Directory time, which counts 100 ns units since 1601.
 const AD_EPOCH: u64 = 116_444_736_000_000_000;
 
-/// Minimum length of a binary ID in bytes, that of a UUID (RFC 4122).
+/// Minimum length of a binary ID in bytes, which is the size of a UUID (RFC 4122).
 const BINARY_ID_MIN: usize = 16;
 
 #[derive(Clone, Debug)]
 pub(super) struct Filters {
     /// `LDAPFILTER`: finds one user.
     pub(super) user: String,
-    /// `LDAPSEARCHFILTER`: conditions that all users meet, without the `(&…)` around them.
+    /// `LDAPSEARCHFILTER`: conditions that every user must meet, without the enclosing `(&…)`.
     pub(super) list: String,
     /// Whether times use the Active Directory format.
     pub(super) active_directory: bool,
@@ -146,7 +146,7 @@ mod tests {
         Filters { user, list: "(uid=*)(objectClass=person)".to_owned(), active_directory: false }
     }
 
-    /// The escapes are those of RFC 4515, section 3.
+    /// Escaping follows RFC 4515, section 3.
     #[test]
     fn login_is_always_escaped() {
         let expected = "(uid=a\\2ab\\29\\28uid=\\2a)(mail=a\\2ab\\29\\28uid=\\2a)";

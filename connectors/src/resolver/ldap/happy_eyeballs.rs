@@ -31,7 +31,7 @@ pub(super) struct Addresses<'a> {
     in_flight: FuturesUnordered<ConnectFuture>,
     attempt_delay: Duration,
     waiting: &'a PendingAttempts<'a>,
-    /// The error of the first address that failed.
+    /// The error from the first address that failed.
     first_error: Option<io::Error>,
 }
 

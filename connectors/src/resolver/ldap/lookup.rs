@@ -1,4 +1,4 @@
-//! Searches for single users, on a shared connection.
+//! Single-user lookups over a shared connection.
 
 use std::time::{Duration, Instant};
 

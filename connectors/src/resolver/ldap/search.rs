@@ -12,7 +12,7 @@ use super::error::DirectoryError;
 const LOOKUP_ENTRIES_MAX: usize = 16;
 /// Limit on referrals per response. Active Directory sends one for each domain and partition below the base.
 const REFERENCES_MAX: usize = 10_000;
-/// Limit on entries in a listing. This many users take tens of megabytes.
+/// Maximum number of entries in a listing, which keeps memory use to tens of megabytes.
 pub(super) const LIST_ENTRIES_MAX: usize = 200_000;
 /// OID of the paged results control (RFC 2696).
 const PAGED_RESULTS_OID: &str = "1.2.840.113556.1.4.319";
@@ -95,7 +95,7 @@ async fn run(
             others += 1;
         } else {
             match Entry::parse(item.0).ok_or(DirectoryError::InvalidResponse("a malformed entry"))? {
-                // Active Directory sends referrals as entries without a name, too.
+                // Active Directory also sends referrals as entries with an empty DN.
                 entry if entry.dn.is_empty() => others += 1,
                 entry => entries.push(entry),
             }

@@ -71,7 +71,7 @@ enum ServiceConnection {
     #[default]
     None,
     Open(Connection),
-    /// The service account was refused.
+    /// The service account bind was rejected.
     Refused {
         at: Instant,
         error: DirectoryError,
@@ -255,7 +255,7 @@ impl Servers {
         share.min(self.config.connect_timeout)
     }
 
-    /// Records that a server failed, which blocks it.
+    /// Records a failure and temporarily blocks the server.
     fn record_failure(&self, uri: &str, problem: &str) {
         let pause = self.backoff.record_failure(uri, Instant::now());
         tracing::warn!(

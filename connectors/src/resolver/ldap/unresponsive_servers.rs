@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 /// How long a timeout is remembered.
 const RESET_AFTER: Duration = Duration::from_secs(20);
-/// Limit on tracked servers. Above it, expired records are evicted.
+/// Expired records are evicted once this many servers are tracked.
 const SERVERS_MAX: usize = 1000;
 
 #[derive(Debug, Default)]
@@ -40,7 +40,7 @@ impl<'a> PendingAttempts<'a> {
         sent_at.insert(server.to_owned(), (Instant::now(), max_wait));
     }
 
-    /// Records how a server's attempt ended.
+    /// Records the outcome of an attempt to reach a server.
     pub(super) fn end(&self, server: &str, failed: bool) {
         let started = self.started.lock().unwrap_or_else(PoisonError::into_inner).remove(server);
         match started {

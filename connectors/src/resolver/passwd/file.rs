@@ -1,4 +1,4 @@
-//! Reads the password file and notices when it has changed.
+//! Reads the password file and detects changes to it.
 
 use std::error::Error;
 use std::fs::{self, File, Metadata};
@@ -14,13 +14,12 @@ use super::super::ResolverError;
 use super::table::Table;
 use crate::resolver::failure_cause::io_cause;
 
-/// Largest accepted file: 64 MiB, more than half a million users.
+/// Maximum file size: 64 MiB, enough for over half a million users.
 pub const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// A file changed this recently is read once more at the next check.
+/// A file modified within this window is reloaded at the next check.
 ///
-/// It may change again without a new time stamp, because the kernel's stamps have the granularity of its timer tick (10
-/// ms at most).
+/// Timestamps only advance with the kernel's timer tick (up to 10 ms), so a second write might go unnoticed.
 const SETTLING_TIME_NS: i128 = 50_000_000;
 
 #[derive(Debug, thiserror::Error)]

@@ -1,7 +1,6 @@
-//! Search patterns of the passwd resolver.
+//! Search patterns for the passwd resolver.
 
-/// A text pattern, ignoring case. `*` at the start, the end or both matches anything; elsewhere it is an ordinary
-/// character, as are `%` and `_`.
+/// A case-insensitive pattern. A leading or trailing `*` is a wildcard; any other `*` is literal, as are `%` and `_`.
 #[derive(Debug)]
 pub(super) struct TextPattern {
     /// Lower-case text between the wildcards.
@@ -34,12 +33,12 @@ impl TextPattern {
     }
 }
 
-/// A condition on a numeric user id: `>=`, `<=`, `>`, `<` or `=` and a number, `between a,b` (both included, in
+/// A condition on a numeric user id: `>=`, `<=`, `>`, `<` or `=` and a number, `between a,b` (inclusive, in
 /// either order), a bare number (as `=`), or `*` for any.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NumberPattern {
     Any,
-    /// Both bounds are included.
+    /// Both bounds are inclusive.
     Between(i64, i64),
 }
 

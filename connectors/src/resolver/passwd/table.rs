@@ -15,12 +15,12 @@ use zeroize::Zeroizing;
 use super::super::ANY_FIELD;
 use super::search_pattern::{NumberPattern, TextPattern};
 
-/// A line is split into at most this many parts, as LinOTP does; the home directory and what follows are not used.
+/// Maximum number of fields per line, as in LinOTP. The home directory and later fields are ignored.
 const FIELDS_MAX: usize = 8;
 /// Number of invalid lines that are logged individually. The rest are only counted.
 const LOGGED_LINES_MAX: usize = 10;
 
-/// One line of the file. Its `Debug` form leaves the password hash out.
+/// One line of the file. `Debug` omits the password hash.
 pub(super) struct PasswdLine<'a> {
     login: &'a str,
     cryptpass: &'a str,
@@ -176,7 +176,7 @@ impl fmt::Debug for Table {
 }
 
 impl Table {
-    /// Reads a whole file; lines that cannot be used are logged by number and skipped.
+    /// Parses a whole file. Invalid lines are skipped, and their line numbers are logged.
     pub(super) fn parse(bytes: &[u8], resolver: &str) -> Self {
         let mut table = Self {
             users: Vec::new(),
@@ -282,7 +282,7 @@ impl Table {
         Some(Zeroizing::new(user.cryptpass.to_string()))
     }
 
-    /// Returns the matching users. Their entries are not cached, so listing a large file does not keep using memory.
+    /// Returns the matching users. Their entries are not cached, so listing a large file does not retain memory.
     pub(super) fn search(&self, terms: &[SearchTerm]) -> Vec<Arc<UserEntry>> {
         let conditions: Vec<Vec<Criterion>> = terms.iter().map(Criterion::alternatives).collect();
         self.users

@@ -13,9 +13,9 @@ use super::dialect::Dialect;
 /// The fields that every user must have.
 pub(super) const USER_ID: &str = "userid";
 pub(super) const USERNAME: &str = "username";
-/// The field with the password's hash.
+/// The field that holds the password hash.
 pub(super) const PASSWORD: &str = "password";
-/// Fields that are never shown and never searched in.
+/// Fields that are never returned or searched.
 pub(super) const SECRET_FIELDS: [&str; 3] = [PASSWORD, "salt", "cryptpass"];
 
 /// How strictly TLS is required, weakest first.
@@ -64,7 +64,7 @@ pub(super) struct SqlConfig {
     pub(super) server: Server,
     /// The table or view, optionally qualified with a schema.
     pub(super) table: String,
-    /// LinOTP's field names and the columns they are taken from.
+    /// Maps LinOTP field names to table columns.
     pub(super) map: BTreeMap<String, String>,
     /// An SQL condition that users must meet. If empty, all rows are users.
     pub(super) condition: String,
@@ -135,7 +135,7 @@ impl Server {
         server.with_options(&options, root_dir)
     }
 
-    /// Applies the known options of `conParams`; character sets and the like need no settings here.
+    /// Applies the supported `conParams` options. Others, such as the character set, are not needed.
     fn with_options(mut self, options: &str, root_dir: &Path) -> Result<Self, DefinitionError> {
         let mut encryption = None;
         for (name, value) in options.split('&').filter_map(|option| option.split_once('=')) {

@@ -117,7 +117,7 @@ fn postgres(server: &Server, encryption: Encryption) -> PgConnectOptions {
         .username(&server.user)
         .password(server.password.expose())
         .application_name("tessera")
-        // PgBouncer refuses this setting, and all values are read as text.
+        // PgBouncer rejects this setting, and all values are read as text.
         .extra_float_digits(None)
         // Cached statements do not work behind PgBouncer, which may switch server connections.
         .statement_cache_capacity(0)
@@ -180,7 +180,7 @@ impl Connection {
         }
     }
 
-    /// Returns the rows of a statement, whose columns must all be text.
+    /// Runs a statement and returns its rows. All columns must be text.
     pub(super) async fn rows(&mut self, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
         match self {
             Self::Postgres(connection) => pgbouncer_safe_rows(connection, statement).await,
@@ -189,7 +189,7 @@ impl Connection {
         }
     }
 
-    /// Closes the connection properly, so that the server does not log a lost client.
+    /// Closes the connection gracefully, so that the server does not log an aborted connection.
     pub(super) async fn close(self) -> Result<(), sqlx::Error> {
         match self {
             Self::Postgres(connection) => connection.close().await,
@@ -199,7 +199,7 @@ impl Connection {
     }
 }
 
-/// Like [`rows`], but safe with `PgBouncer`, which may run every transaction on another connection to the server.
+/// Like [`rows`], but safe with `PgBouncer`, which may run each transaction on a different server connection.
 ///
 /// So a statement must not be prepared in one transaction and used in the next: another client's statement may have the
 /// same name there.
@@ -241,7 +241,7 @@ where
         query = query.bind(value.as_str());
     }
     let rows = connection.fetch_all(query).await?;
-    // A value that is not text, which SQLite allows anywhere, counts as absent.
+    // SQLite allows non-text values in any column. Treat them as missing.
     let value =
         |row: &D::Row, index| row.try_get_unchecked::<Option<String>, usize>(index).unwrap_or_default();
     Ok(rows.iter().map(|row| (0..row.len()).map(|index| value(row, index)).collect()).collect())

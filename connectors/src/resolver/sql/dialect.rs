@@ -3,7 +3,7 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dialect {
     Postgres,
-    /// Also MariaDB.
+    /// MySQL or MariaDB.
     MySql,
     Sqlite,
 }

@@ -43,7 +43,7 @@ pub(super) fn to_failure(error: &sqlx::Error) -> ResolverFailure {
     ResolverFailure::other(text)
 }
 
-/// Like `to_failure`, for the statement that only lists the table's columns. `SQLite` has no code of its own for a
+/// Like `to_failure`, for the statement that only lists the table's columns. `SQLite` has no specific code for a
 /// missing table, but its generic code can mean nothing else there.
 pub(super) fn schema_failure(error: &sqlx::Error) -> ResolverFailure {
     let failure = to_failure(error);

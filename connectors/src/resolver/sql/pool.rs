@@ -32,7 +32,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
 ///
 /// A virtual IP may have moved to another server, or a firewall may have dropped the connection.
 const HEDGE_DELAY: Duration = Duration::from_millis(1200);
-/// The time that is always left for the query after connecting, unless the lookup had to wait in the queue.
+/// Time reserved for the query after connecting, unless the lookup had to wait in the queue.
 const QUERY_TIME_MIN: Duration = LOOKUP_TIMEOUT.saturating_sub(CONNECT_TIMEOUT);
 /// Connect timeout when retrying a server that failed earlier.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
@@ -72,7 +72,7 @@ struct Session {
 #[derive(Default)]
 struct IdlePool {
     sessions: Vec<Session>,
-    /// Whether a task is running that closes idle connections.
+    /// Whether the task that closes idle connections is running.
     has_reaper: bool,
 }
 
@@ -289,7 +289,7 @@ impl Database {
             Ok(Err(ref failed @ sqlx::Error::Database(ref error))) => {
                 self.backoff.record_success(&self.address);
                 let refusal = DatabaseError::Unreachable(to_failure(failed).with_server(&self.address));
-                // Class 28 of SQLSTATE: the account or its password is wrong.
+                // SQLSTATE class 28: invalid user name or password.
                 if error.code().is_some_and(|code| code.starts_with("28")) {
                     let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
                     *refused = Some((Instant::now(), refusal.clone()));
@@ -354,7 +354,7 @@ async fn read(connection: &mut Connection, statement: &Statement) -> Result<Vec<
     }
 }
 
-/// Returns whether a value does not fit its column: class 22 of SQLSTATE, for example a word where a number is needed.
+/// Returns true if a value is invalid for its column (SQLSTATE class 22), such as text for a numeric column.
 ///
 /// MySQL has a separate code for characters outside the column's character set (`ER_CANT_AGGREGATE_2COLLATIONS`).
 fn is_data_exception(error: &dyn DatabaseRefusal) -> bool {

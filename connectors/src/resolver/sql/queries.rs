@@ -12,7 +12,7 @@ use super::dialect::{Column, Dialect, pattern};
 
 /// Limit on rows in a single-user lookup. A view may return the same user several times.
 const LOOKUP_ROWS_MAX: usize = 16;
-/// Limit on rows in a listing. This many users take tens of megabytes.
+/// Maximum number of rows in a listing, which keeps memory use to tens of megabytes.
 pub(super) const LIST_ROWS_MAX: usize = 200_000;
 /// Comparison operators in searches, longest first so that `<=` is not parsed as `<`.
 const OPERATORS: [&str; 4] = [">=", "<=", ">", "<"];
@@ -27,13 +27,13 @@ pub(super) struct Statement {
     pub(super) values: Vec<String>,
 }
 
-/// The table as the database describes it.
+/// The table schema as reported by the database.
 #[derive(Debug)]
 pub(super) struct Table {
     dialect: Dialect,
     /// The quoted table name and the resolver's `WHERE` clause.
     source: String,
-    /// The fields that may be shown and the columns they are in.
+    /// The non-secret fields and their columns.
     fields: Vec<(String, Column)>,
     user_id: Column,
     username: Column,
@@ -217,7 +217,7 @@ impl Table {
         Some(UserEntry { ignores_case, ..UserEntry::new(user_id, login, attributes) })
     }
 
-    /// Returns true if the user really has this login. For a numeric column, MySQL converts any word to 0.
+    /// Returns true if the user really has this login. For a numeric column, MySQL converts non-numeric text to 0.
     pub(super) fn matches_login(&self, user: &UserEntry, login: &str) -> bool {
         !self.username.is_number() || user.login == login
     }

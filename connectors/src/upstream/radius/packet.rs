@@ -122,7 +122,7 @@ mod tests {
         hex(text).try_into().unwrap()
     }
 
-    /// The Access-Accept of RFC 2865 section 7.1.
+    /// The Access-Accept example from RFC 2865 section 7.1.
     #[test]
     fn decodes_only_authentic_replies() {
         let request = authenticator("0f403f9473978057bd83d5cb98f4227a");
@@ -147,7 +147,7 @@ mod tests {
         }
     }
 
-    /// The Access-Challenge of RFC 2865 section 7.3.
+    /// The Access-Challenge example from RFC 2865 section 7.3.
     #[test]
     fn decodes_challenge_state_and_message() {
         let request = authenticator("f3a47a1f6a6d76710b947ab93041a039");

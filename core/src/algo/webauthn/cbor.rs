@@ -14,7 +14,7 @@ pub(super) enum Item<'a> {
     Integer(i64),
     Bytes(&'a [u8]),
     Text(&'a str),
-    /// An array with this many members.
+    /// An array with this many elements.
     Array(u64),
     /// A map with this many pairs.
     Map(u64),
@@ -110,7 +110,7 @@ mod tests {
 
     use super::*;
 
-    /// The examples of RFC 8949, appendix A.
+    /// Examples from RFC 8949, appendix A.
     #[test]
     fn parses_rfc_examples() {
         for (text, expected) in [

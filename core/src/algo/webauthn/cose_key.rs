@@ -1,4 +1,4 @@
-//! Public keys of credentials (COSE, RFC 9053) and their signatures.
+//! Credential public keys (COSE, RFC 9053) and signature verification.
 
 use ring::signature::{
     ECDSA_P256_SHA256_ASN1, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents, UnparsedPublicKey,

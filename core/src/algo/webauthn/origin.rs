@@ -1,4 +1,4 @@
-//! Checks for the origin of a request, which identifies the page or program that called the authenticator.
+//! Validates the origin of a request, which identifies the page or program that called the authenticator.
 
 /// Maximum length in bytes.
 const COMPUTER_NAME_MAX: usize = 255;

@@ -145,7 +145,7 @@ fn next_character(text: &[u8], at: usize) -> usize {
     at + 1 + text.iter().skip(at + 1).take_while(is_continuation).count()
 }
 
-/// A column that has to match one of several patterns.
+/// Requires a column to match one of several patterns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
     pub column: Column,

@@ -8,7 +8,7 @@ use crate::policy::catalogue::access::VIEW;
 /// Authorizes and audits a read of the audit log. The node reads the rows itself, since they are not part of the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ViewAudit {
-    /// Why the node could not read the rows.
+    /// The error message if the node failed to read the rows.
     pub problem: Option<String>,
 }
 

@@ -23,7 +23,7 @@ pub struct AddAdmin {
     pub password: Option<SecretText>,
 }
 
-/// Gives a local administrator a new password and ends their sessions.
+/// Sets a local administrator's password and ends their sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetAdminPassword {
     pub login: Option<String>,

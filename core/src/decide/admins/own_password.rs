@@ -9,9 +9,9 @@ use crate::secret::SecretText;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangeOwnPassword {
-    /// `old_password`.
+    /// The `old_password` parameter.
     pub old: Option<SecretText>,
-    /// `new_password`.
+    /// The `new_password` parameter.
     pub new: Option<SecretText>,
 }
 

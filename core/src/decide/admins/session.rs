@@ -33,7 +33,7 @@ const DUMMY_HASH: &str =
 /// split into user and realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdminLogin {
-    /// `username`.
+    /// The `username` parameter.
     pub login: String,
     pub password: SecretText,
 }
@@ -41,7 +41,7 @@ pub struct AdminLogin {
 /// `admin/logout`: revokes all tokens of a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RevokeSession {
-    /// The session's id, the `jti` of all its tokens.
+    /// The session ID, used as the `jti` claim in all of the session's tokens.
     pub jti: String,
     /// When the session's last token expires.
     pub expires_at: UnixMillis,

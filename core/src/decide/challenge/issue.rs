@@ -26,12 +26,12 @@ const TEXT_MAX: usize = 2048;
 pub(crate) struct TokenToChallenge {
     pub(crate) serial: Serial,
     pub(crate) token: Arc<TokenV1>,
-    /// A ready-made challenge, such as one from an upstream server.
+    /// A prebuilt challenge, such as one from an upstream server.
     pub(crate) prepared: Option<NewChallenge>,
 }
 
-/// Challenges tokens under one transaction, which is bound to this login. If there are several tokens, those that
-/// cannot be challenged are left out.
+/// Issues challenges for the tokens in a single transaction bound to this login. If there are several tokens, any that
+/// cannot be challenged are skipped.
 ///
 /// # Errors
 /// Fails if no token could be challenged.

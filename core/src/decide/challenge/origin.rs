@@ -1,8 +1,8 @@
 //! Binds a transaction to the login that opened it.
 //!
-//! An answer must arrive at the same entry point, for the same user and realm, from the same RADIUS client and station.
-//! The client's address may differ, because login servers run in pools; the transaction id is a secret known only to
-//! the original caller.
+//! A response must match the original entry point, user, realm, RADIUS client and Calling-Station-Id. The client's
+//! address may differ, because login servers run in pools; the transaction ID is a secret known only to the original
+//! caller.
 //!
 //! A challenge has no origin if it was created by an admin enrollment or predates `GUARDS_LEVEL`.
 
@@ -27,7 +27,7 @@ pub(crate) enum Responder {
     Client,
     /// A push app. It always answers at the push endpoint, and the client that started the login polls for the result.
     Phone,
-    /// `validate/check_t`, which is also the endpoint of QR and OCRA apps.
+    /// `validate/check_t`, which is also used by QR and OCRA apps.
     ClientOrApp,
 }
 

@@ -12,7 +12,7 @@ use crate::record::Key;
 use crate::secret::{Keyring, SealError};
 use crate::state::StateRead;
 
-/// Name of the cluster secret: the 32 bytes an Ed25519 key pair is derived from (RFC 8032 section 5.1.5).
+/// Name of the cluster secret that holds the 32-byte Ed25519 seed (RFC 8032 section 5.1.5).
 const SECRET_NAME: &str = "audit-signing-key";
 
 /// Returns the audit log's signing secret, or `None` before bootstrap has completed.

@@ -76,7 +76,7 @@ pub struct Bootstrap {
     pub admin: Option<(String, SecretText)>,
     /// The initial format level, if the members support more than level 1. A new cluster needs no migrations.
     pub level: Option<u32>,
-    /// The setting `site_name`.
+    /// The initial value of the `site_name` setting.
     pub site_name: Option<String>,
 }
 
@@ -120,7 +120,7 @@ impl Request for Bootstrap {
     }
 }
 
-/// Checks that this node has the cluster key, without which it must not serve. Always succeeds before bootstrap.
+/// Checks that this node has the cluster key, which it needs to serve requests. Always succeeds before bootstrap.
 pub fn check_key(state: &dyn StateRead, keyring: &Keyring) -> Result<(), SealError> {
     cluster_secret(state, keyring, KEY_CHECK).map(|_| ())
 }

@@ -71,7 +71,7 @@ impl SwitchKey {
     }
 }
 
-/// Re-encrypts the secrets in the given records with the current key. The keys are only candidates and are rechecked.
+/// Re-encrypts the secrets in the given records with the current key, skipping any that already use it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reseal {
     pub keys: Vec<Key>,

@@ -215,7 +215,7 @@ mod tests {
         assert_eq!(state.usage("H1").auto_resync, None);
     }
 
-    /// RFC 6238 appendix B, SHA-1, six digits: times 1111111109 and 1111111111 are consecutive steps of 30 s.
+    /// SHA-1 vectors from RFC 6238 appendix B (six digits). 1111111109 and 1111111111 fall in consecutive 30 s steps.
     #[test]
     fn restore_invalidates_past_totp_steps() {
         let mut state = state();

@@ -1,6 +1,6 @@
 //! Migrations for data stored by earlier versions.
 //!
-//! The leader runs each migration once, when no member writes the old format any more. [`Key::Upgrades`] lists the
+//! The leader runs each migration once, after all members stop writing the old format. [`Key::Upgrades`] lists the
 //! completed ones.
 
 mod token_realms;
@@ -74,8 +74,7 @@ fn complete(cx: &mut Context<'_>, name: &str) -> bool {
     is_new
 }
 
-/// Encrypts passwords in upstream server URLs, which `remote` tokens and policies stored in plaintext at format level
-/// 1.
+/// Encrypts passwords in upstream server URLs. Format level 1 stored them in plaintext in `remote` tokens and policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SealUrls {
     /// Records that may contain such a password.

@@ -19,7 +19,7 @@ use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 pub(crate) enum BlockReason {
     Disabled,
     Expired,
-    /// The directory no longer has the account.
+    /// The account no longer exists in the directory.
     Deleted,
     /// The account status is unknown because the directory did not respond.
     Unverified,

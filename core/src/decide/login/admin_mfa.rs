@@ -1,5 +1,4 @@
-//! The second factor for admin sign-in, required after the password if a policy enables it and the administrator has a
-//! token.
+//! MFA for admin sign-in. A second factor is required if a policy enables it and the administrator has a token.
 //!
 //! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
 
@@ -31,7 +30,7 @@ pub struct SecondFactor {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecondFactorResult {
-    /// The password was enough.
+    /// No second factor is required.
     NotNeeded,
     Accepted,
     Rejected,

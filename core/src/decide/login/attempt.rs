@@ -199,7 +199,7 @@ impl<'a> TokenChecker<'a> {
                     is_cloned,
                 });
             }
-            // One unusable token does not keep the user from logging in with another one.
+            // An unusable token must not prevent the user from logging in with another token.
             Err(error) => cx.note(&format!("token {serial}: {error}")),
         }
         Ok(())

@@ -152,7 +152,7 @@ fn challenged_realm(
         // Let the resolver match the name, since it may accept several spellings.
         let is_owner = match user_by_login(cx, &owner.resolver, login)? {
             UserLookup::Entry(entry) => entry.user_id == owner.user_id,
-            // Stay in this realm, so that the failure is not charged to a user with the same name in another realm.
+            // Stay in this realm, so that the failure does not count against a same-named user in another realm.
             UserLookup::Unavailable => true,
             UserLookup::Absent => false,
         };

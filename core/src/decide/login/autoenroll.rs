@@ -64,7 +64,7 @@ pub(crate) fn try_with_password(
     challenge_new_token(cx, auth, &token, &check.options).map(Some)
 }
 
-/// Handles a request that has only a transaction id, if the token's enrollment was started by a login.
+/// Continues an enrollment that was started at login. Used when the request identifies only the transaction.
 pub(super) fn continue_enrollment(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
@@ -163,7 +163,7 @@ fn enrollment_params(user: &KnownUser, token_type: TokenType) -> Option<Init> {
     })
 }
 
-/// Enrolls the token. The password becomes its PIN, or a random one is sent by email if a policy says so.
+/// Enrolls the token with the password as its PIN. If a policy requires it, a random PIN is emailed instead.
 fn enroll(
     cx: &mut Context<'_>,
     user: &KnownUser,

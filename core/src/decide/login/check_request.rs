@@ -1,4 +1,4 @@
-//! The parameters of a login.
+//! Login request parameters.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::secret::SecretText;
 pub struct Check {
     /// The user. If absent, `serial` must identify the token.
     pub user: UserParams,
-    /// The submitted credential. A missing one is treated as wrong.
+    /// The submitted credential. If absent, it is treated as incorrect.
     pub pass: Option<SecretText>,
     /// Restricts the check to this token, which must belong to the user. Without a user, `*` is a wildcard, but all
     /// matches must have the same owner.

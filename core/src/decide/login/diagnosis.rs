@@ -46,7 +46,7 @@ pub enum DiagnosisReason {
     Expired,
     NotYetValid,
     Disabled,
-    /// The token has not been confirmed with a first code.
+    /// The user has not yet confirmed enrollment by entering a code.
     Unconfirmed,
     /// The phone or security key was never paired.
     Unpaired,
@@ -76,7 +76,7 @@ macro_rules! reason_names {
                 match self { $(Self::$variant => $name,)* }
             }
 
-            /// Returns `None` for a name that this version does not know.
+            /// Returns `None` if the name is not recognized.
             #[must_use]
             pub fn from_name(name: &str) -> Option<Self> {
                 match name { $($name => Some(Self::$variant),)* _ => None }

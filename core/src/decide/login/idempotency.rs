@@ -74,8 +74,8 @@ pub(super) fn with_idempotency(
     decide: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
 ) -> Result<Verdict, Stop> {
     let Some(key) = &check.idempotency_key else { return decide(cx) };
-    // Two stations behind one RADIUS client are separate logins, even if their keys collide. Nodes below this format
-    // level ignore the station.
+    // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match. Nodes
+    // below this format level ignore the Calling-Station-Id.
     let station = check.source.station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
     let key = reply_key(&cx.facts.caller.client, key, station);
     let request = fingerprint(check, kind);

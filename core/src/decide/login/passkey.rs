@@ -30,7 +30,7 @@ use std::sync::Arc;
 /// `validate/initialize`: issues a challenge that any passkey can answer.
 #[derive(Clone, Debug, Default)]
 pub struct BeginPasskey {
-    /// `realm`: where the policies are looked up; the default realm if absent.
+    /// The realm used for policy lookups, or `None` for the default realm.
     pub realm: Option<String>,
 }
 
@@ -106,7 +106,7 @@ pub struct CheckPasskey {
     pub transaction_id: Option<String>,
     /// The browser's assertion, as JSON.
     pub answer: SecretText,
-    /// The expected owner, if any. A client that names a user assumes that a success applies to that user.
+    /// The expected owner, if any. A client that specifies a user assumes that success authenticates that user.
     pub user: UserParams,
     pub serial: Option<String>,
     /// Whether the encoded challenge string was signed instead of its raw bytes, as privacyIDEA's plugins do.

@@ -58,7 +58,7 @@ impl Request for Pair {
     }
 }
 
-/// `validate/accept_transaction` and `reject_transaction`: a push response from LinOTP's app. Replies true if the
+/// `validate/accept_transaction` and `reject_transaction`: a push response from LinOTP's app. Returns true if the
 /// signature is valid.
 #[derive(Clone, Debug, Default)]
 pub struct LinotpPushResponse {

@@ -31,13 +31,13 @@ const PROMPT_MAX: usize = 1000;
 #[derive(Clone, Debug, Default)]
 pub struct RadiusLogin {
     pub radius_client: String,
-    /// User-Name.
+    /// The User-Name attribute.
     pub user: String,
-    /// User-Password; CHAP and EAP send none.
+    /// The User-Password attribute, which is absent with CHAP and EAP.
     pub password: Option<SecretText>,
-    /// State, which identifies the challenge being answered.
+    /// The State attribute, which identifies the challenge being answered.
     pub state: Option<String>,
-    /// Calling-Station-Id.
+    /// The Calling-Station-Id attribute.
     pub station: Option<String>,
     /// Deduplication key, which is the same for all retransmissions of a request.
     pub idempotency_key: Option<String>,
@@ -164,12 +164,10 @@ fn attributes(
 pub enum RadiusAnswer {
     /// Access-Accept, with attribute names and values.
     Accept(Vec<(String, String)>),
-    /// Access-Reject.
     Reject,
-    /// Access-Challenge.
     Challenge {
         state: String,
-        /// Reply-Message.
+        /// Sent as the Reply-Message attribute.
         prompt: String,
     },
 }

@@ -58,7 +58,7 @@ impl TokenOwnership {
     }
 }
 
-/// The tokens of a person, in all resolvers and realms.
+/// A person's tokens across all resolvers and realms.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Enrollment {
     /// Ownership based on all confirmed tokens. Used for logins.

@@ -15,7 +15,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
 
-/// Decides the login of a user who has no token in this realm. The first rule that applies is final.
+/// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(
     cx: &mut Context<'_>,
     user: &KnownUser,

@@ -1,4 +1,4 @@
-//! Checks that identify a challenge or token instead of a user.
+//! Validation requests that identify a challenge or token instead of a user.
 //!
 //! `validate/check_t` answers a challenge, `validate/check_status` polls one, and `validate/check_yubikey` finds the
 //! token by its OTP.
@@ -32,9 +32,9 @@ use crate::user_input::strip_whitespace;
 /// `validate/check_t`: verifies the answer to a challenge.
 #[derive(Clone, Debug, Default)]
 pub struct CheckTransaction {
-    /// `transactionid` or `state`.
+    /// The `transactionid` or `state` parameter.
     pub transaction_id: Option<String>,
-    /// `pass`: the answer.
+    /// The response to the challenge.
     pub pass: Option<SecretText>,
     /// Restricts the check to this token type (case-insensitive).
     pub token_type: Option<String>,
@@ -118,7 +118,7 @@ impl Request for CheckTransaction {
 }
 
 /// Returns the distinct tokens challenged in a transaction, newest first. Challenges that have expired or belong to
-/// another login are skipped, so that they cause no token failure.
+/// another login are skipped, so that they do not increment a fail counter.
 fn challenged_serials(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: &str) -> Vec<Serial> {
     let mut serials = Vec::new();
     for StoredChallenge { record, .. } in challenge::find_by_transaction(cx, transaction) {
@@ -139,7 +139,7 @@ fn challenged_serials(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: 
 /// `validate/check_status`: returns the status of a transaction's challenges.
 #[derive(Clone, Debug, Default)]
 pub struct CheckStatus {
-    /// `transactionid` or `state`.
+    /// The `transactionid` or `state` parameter.
     pub transaction_id: Option<String>,
     /// `pass`: the PIN, which authorizes the query.
     pub pass: Option<SecretText>,
@@ -155,7 +155,7 @@ pub struct ChallengeStatus {
     pub transaction_id: TransactionId,
     pub received_count: u32,
     pub received: bool,
-    /// The last answer was correct.
+    /// Whether the last response was correct.
     pub valid: bool,
     pub message: String,
     pub open: bool,
@@ -266,7 +266,7 @@ pub(crate) fn status(found: &StoredChallenge, token_type: &'static str) -> Chall
 /// `validate/check_yubikey`: verifies a Yubikey OTP, whose prefix identifies the token.
 #[derive(Clone, Debug, Default)]
 pub struct CheckYubikey {
-    /// `pass`: PIN and OTP.
+    /// The submitted PIN and OTP.
     pub pass: Option<SecretText>,
     /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,

@@ -111,7 +111,7 @@ impl Check {
         Ok((verdict, login_user))
     }
 
-    /// Adds the RADIUS client and the station to the audit row.
+    /// Adds the RADIUS client and the Calling-Station-Id to the audit row.
     pub(super) fn audit_source(&self, cx: &mut Context<'_>) {
         match (&self.source.radius_client, self.source.station.as_ref().map(CallingStation::as_str)) {
             (Some(gateway), Some(station)) => cx.note(&format!("gateway {gateway}, called from {station}")),

@@ -116,8 +116,8 @@ pub fn providers(
     Ok(known)
 }
 
-/// Returns the phone number or email address to send to. Uses the one in the resolver if a policy says so and it
-/// exists, otherwise the one stored in the token. Fails if there is neither.
+/// Returns the recipient's phone number or email address. Prefers the resolver's value if a policy requires it, and
+/// falls back to the one stored in the token. Fails if neither is available.
 pub fn address(
     cx: &mut Context<'_>,
     channel: Channel,

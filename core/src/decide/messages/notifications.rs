@@ -73,13 +73,13 @@ pub(crate) fn link_email(
             "Richten Sie hier den zweiten Faktor für {login} ein. Das dauert etwa eine Minute.\n\n<otp>\n\n\
              Der Link ist {hours} Stunden gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter.\n"
         );
-        ("Richten Sie Ihre Anmeldung ein", text)
+        ("Richten Sie Ihren zweiten Faktor ein", text)
     } else {
         let text = format!(
             "Set up the second factor for {login} here. It takes about a minute.\n\n<otp>\n\n\
              The link can be used once and expires in {hours} hours. Do not share it.\n"
         );
-        ("Set up your login", text)
+        ("Set up your second factor", text)
     };
     build_email(cx, user, challenge_ref, content, link.clone())
 }

@@ -172,7 +172,7 @@ pub(crate) fn reported_statuses(
 /// `system/getReportedStatuses`: lists the reported statuses by realm.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReportedStatuses {
-    /// Parameter `realms`.
+    /// The raw `realms` parameter.
     pub realms: String,
 }
 
@@ -195,7 +195,7 @@ pub type DeletionWatermarks = Arc<ReportFloorsV1>;
 pub struct ViewReports {
     /// The required permission, in scope `reporting.access`.
     pub action: &'static Action<bool>,
-    /// Parameter `realms`.
+    /// The raw `realms` parameter.
     pub realms: String,
 }
 
@@ -225,7 +225,7 @@ fn deletion_watermarks(cx: &mut Context<'_>) -> DeletionWatermarks {
 pub struct DeleteReports {
     /// The required permission, in scope `reporting.access`.
     pub action: &'static Action<bool>,
-    /// Parameter `realms`.
+    /// The raw `realms` parameter.
     pub realms: String,
     /// Consecutive report rows to delete, by realm and status. Realms that the caller cannot access are skipped.
     pub rows: BTreeMap<(RealmName, Box<str>), Vec<u64>>,

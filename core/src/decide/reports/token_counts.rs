@@ -38,7 +38,7 @@ impl TokenStatus {
         Self { users: false, active, assigned }
     }
 
-    /// Reads `total`, `total users`, or one or two of `active`, `inactive`, `assigned`, `unassigned` joined by `&`, in
+    /// Parses `total`, `total users`, or one or two of `active`, `inactive`, `assigned`, `unassigned` joined by `&`, in
     /// either order.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {

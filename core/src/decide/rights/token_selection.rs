@@ -136,7 +136,7 @@ impl Selection {
         Self { serial: Some(serial.to_owned()), ..Self::default() }
     }
 
-    /// Returns the serial parameter, if it was sent and not empty.
+    /// Returns the serial parameter, unless it is missing or empty.
     #[must_use]
     pub fn serial_pattern(&self) -> Option<&str> {
         self.serial.as_deref().filter(|serial| !serial.is_empty())

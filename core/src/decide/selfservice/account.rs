@@ -74,7 +74,7 @@ pub struct OwnToken {
     pub effective_type: TokenType,
     /// LinOTP's name for the pairing state, or `None` once pairing is complete.
     pub pairing_state: Option<String>,
-    /// Whether the token still needs to be confirmed with a first code.
+    /// Whether the user still has to confirm enrollment by entering a code.
     pub is_unconfirmed: bool,
     /// Whether this session is enrolling the token.
     pub is_pending: bool,

@@ -1,4 +1,4 @@
-//! Lets users claim an unassigned token, such as a device they were given to register themselves.
+//! Lets users claim an unassigned token, such as a hardware token that was handed out for self-registration.
 
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
@@ -17,7 +17,7 @@ use crate::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
 use crate::secret::SecretText;
 use crate::user::Serial;
 
-/// `userservice/assign`.
+/// `userservice/assign`: assigns an unassigned token to the signed-in user.
 #[derive(Clone, Debug, Default)]
 pub struct ClaimToken {
     pub serial: Option<String>,

@@ -267,8 +267,8 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
     Ok(init)
 }
 
-/// Applies the policies for OTP length, hash and time step. As in LinOTP, they are defaults for HOTP but binding for
-/// TOTP.
+/// Applies the policies for OTP length, hash and time step. As in LinOTP, they are only defaults for HOTP but are
+/// enforced for TOTP.
 fn apply_otp_policies(
     cx: &mut Context<'_>,
     target: PolicyTarget<'_>,

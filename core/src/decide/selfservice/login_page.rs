@@ -14,14 +14,14 @@ use crate::policy::catalogue::selfservice::{
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
-/// `userservice/pre_context`.
+/// `userservice/pre_context`: returns the settings for the login page.
 #[derive(Clone, Copy, Debug)]
 pub struct GetLoginPageInfo;
 
 /// Settings that depend on the client's address but not on the user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LoginPageInfo {
-    /// `site_name`, if it is set.
+    /// The `site_name` setting, if configured.
     pub site: Option<String>,
     pub default_realm: Option<RealmName>,
     /// The realms to choose from; `None` unless `selfservice.realmbox` is on.

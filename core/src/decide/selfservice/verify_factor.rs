@@ -46,7 +46,7 @@ pub enum VerifyPurpose {
 
 #[derive(Clone, Debug)]
 pub enum VerifyStep {
-    /// Issues a challenge. Its text is fixed, or anyone with the password could display arbitrary text on the phone.
+    /// Issues a challenge. The text is fixed so that an attacker with the password cannot control what the phone shows.
     Challenge,
     /// Submits an OTP or a passkey assertion.
     Answer(SecretText),
@@ -203,7 +203,7 @@ impl VerifyFactor {
         }
         let [(serial, token)] = tokens.as_slice() else {
             return Err(Refusal::Other(
-                "the transaction id does not match exactly one open challenge".to_owned(),
+                "the transaction id must match exactly one open challenge".to_owned(),
             )
             .into());
         };
@@ -327,7 +327,7 @@ fn challenges(
     origin::answerable(cx, (auth, Responder::Client), token, transaction)
 }
 
-/// Accepts if a phone has confirmed the transaction.
+/// Succeeds if the transaction has been approved on the user's phone.
 fn collect_phone_response(
     cx: &mut Context<'_>,
     session: &Session,

@@ -26,7 +26,7 @@ pub(crate) enum QuotaKind {
     Notice,
 }
 
-/// The counters of one user. They belong to the user and not to a token, so a new token does not reset them.
+/// A user's quota counters. They are tracked per user, so enrolling a new token does not reset them.
 #[derive(Clone, Debug)]
 pub(crate) struct Quota(Key);
 

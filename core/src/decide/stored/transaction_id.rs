@@ -6,7 +6,7 @@ use crate::facts::Random;
 use crate::record::{IndexKey, Key};
 use crate::user::TransactionId;
 
-/// How many ids are tried before giving up on finding an unused one.
+/// Maximum number of attempts to generate an unused ID.
 const TRIES_MAX: u32 = 100;
 
 /// Returns an unused numeric id with no leading zero, `suffix_len` digits shorter than the configured length.

@@ -16,7 +16,7 @@ pub struct TrimHistory {
 }
 
 impl Request for TrimHistory {
-    /// Whether anything is removed.
+    /// Whether any rows were removed.
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {

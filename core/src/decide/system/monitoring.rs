@@ -22,7 +22,7 @@ use crate::user::{Owner, RealmName};
 /// `monitoring/tokens`: counts tokens by status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountTokens {
-    /// Parameter `realms`.
+    /// The raw `realms` parameter.
     pub realms: String,
     /// The `status` parameter: a comma-separated list of states. Token and user totals are always included.
     pub status: String,
@@ -147,7 +147,7 @@ impl Request for CheckEncryption {
     }
 }
 
-/// `monitoring/license`: how much of the subscription is used.
+/// `monitoring/license`: reports subscription usage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckLicense;
 
@@ -184,7 +184,7 @@ pub type UserCounts = Vec<(RealmName, BTreeMap<String, u64>)>;
 /// in the audit row.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountUsers {
-    /// Parameter `realms`.
+    /// The raw `realms` parameter.
     pub realms: String,
 }
 
@@ -210,10 +210,10 @@ impl Request for CountUsers {
     }
 }
 
-/// `monitoring/activeUsers`: how many users have an active token.
+/// `monitoring/activeUsers`: counts the users who have an active token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountActiveUsers {
-    /// Parameter `realms`.
+    /// The raw `realms` parameter.
     pub realms: String,
 }
 

@@ -282,7 +282,7 @@ impl Request for DelPolicy {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
-        let missing = || Refusal::Other("the parameter 'name' is missing".to_owned());
+        let missing = || Refusal::Other("the 'name' parameter is missing".to_owned());
         let names = self.name.as_deref().filter(|names| !names.trim().is_empty()).ok_or_else(missing)?;
         let names: Vec<&str> = names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
         if let Some(invalid) = names.iter().find(|name| !is_valid_name(name)) {

@@ -31,7 +31,7 @@ const CONFIG_MAX: usize = 64 * 1024;
 
 #[derive(Clone, Debug, Default)]
 pub struct ProviderParams {
-    /// `type`.
+    /// The `type` parameter.
     pub channel: Option<String>,
     pub name: Option<String>,
     /// `managed`: the password required to change a managed provider.
@@ -41,9 +41,8 @@ pub struct ProviderParams {
 /// `system/setProvider`: defines or redefines a provider.
 #[derive(Clone, Debug, Default)]
 pub struct SetProvider {
-    /// `type`, `name` and `managed`.
     pub params: ProviderParams,
-    /// `class`: which kind of provider it is.
+    /// The class name, which selects the provider implementation.
     pub class: Option<String>,
     /// `timeout` in seconds: either one value, or separate connect and response timeouts.
     pub timeout: Option<String>,
@@ -277,7 +276,7 @@ impl Request for DelProvider {
         if !policies.is_empty() {
             let names: Vec<&str> = policies.iter().map(|policy| policy.as_str()).collect();
             return Ok(ProviderChangeOutcome::Rejected(format!(
-                "provider {name} is used by the policies {}",
+                "provider {name} is used by these policies: {}",
                 names.join(", ")
             )));
         }

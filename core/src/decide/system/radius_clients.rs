@@ -139,7 +139,7 @@ impl SetRadiusClient {
             }
             (Some(given), None | Some(""), _) => given.clone(),
             (Some(_), Some(_), _) => {
-                return Err(Refusal::invalid("secret", "not allowed together with a certificate").into());
+                return Err(Refusal::invalid("secret", "cannot be combined with a certificate").into());
             }
             (None, Some(host), _) if is_valid_name(host, HOST_NAME_MAX) => {
                 return Ok((RadiusCredential::Certificate(host.to_lowercase().into()), None));

@@ -55,14 +55,14 @@ const DEFAULTS: [&str; 5] = [
     "DefaultResetFailCount",
 ];
 
-/// `system/setConfig`.
+/// `system/setConfig`: sets one or more configuration entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SetConfig {
     /// Sets one entry, named by the `key` parameter.
     Single {
         key: String,
         value: Option<String>,
-        /// `type`.
+        /// The `type` parameter.
         kind: Option<String>,
         description: Option<String>,
     },
@@ -78,14 +78,14 @@ pub struct SetConfigReply {
     pub policy_clock: Option<WallTime>,
 }
 
-/// `system/setDefault`.
+/// `system/setDefault`: changes the token defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetDefault {
     /// All request parameters. Names are case-insensitive and unknown ones are ignored.
     pub parameters: BTreeMap<String, String>,
 }
 
-/// `system/getConfig`.
+/// `system/getConfig`: returns one configuration entry or all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetConfig {
     pub key: Option<String>,
@@ -467,7 +467,7 @@ mod tests {
             let returned = get(&mut state, key).unwrap();
             let (nonce, ciphertext) = returned.split_once(':').unwrap();
             assert_eq!(HEXLOWER.decode(nonce.as_bytes()).unwrap().len(), 12);
-            // GCM ciphertext is as long as the plaintext, and the tag has 16 bytes.
+            // GCM ciphertext is as long as the plaintext, and the tag is 16 bytes.
             assert_eq!(HEXLOWER.decode(ciphertext.as_bytes()).unwrap().len(), 7 + 16);
             assert_eq!(get(&mut state, &format!("enclinotp.{}", stored_key(key))), Some(returned));
             let configuration = Configuration::load(&state);

@@ -26,7 +26,7 @@ const SIGNATURE_PREFIX_LEN: usize = 500;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetSupport {
-    /// `license`: the text of the file.
+    /// The contents of the subscription file.
     pub license: Option<String>,
 }
 

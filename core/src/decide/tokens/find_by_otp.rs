@@ -1,6 +1,6 @@
 //! Finds the token that generated an OTP, or the time at which it did.
 //!
-//! `admin/getSerialByOtp` and `admin/totp_lookup` only read: the OTP stays valid for a login.
+//! `admin/getSerialByOtp` and `admin/totp_lookup` are read-only, so the OTP stays valid for a login.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -44,7 +44,7 @@ pub struct OtpOwner {
 }
 
 impl Request for SerialByOtp {
-    /// `None` if no token has this OTP.
+    /// `None` if the OTP matches no token.
     type Reply = Option<OtpOwner>;
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -160,7 +160,7 @@ impl Request for TotpLookup {
         let invalid = |problem: &str| Refusal::invalid("window", problem);
         let window = parse_duration(window).ok_or_else(|| invalid("expected a duration such as 2h"))?;
         if window > LOOKUP_WINDOW_MAX {
-            return Err(invalid("at most 31 days can be searched").into());
+            return Err(invalid("the search is limited to 31 days").into());
         }
         require_tokens(cx, &admin::TOTP_LOOKUP, std::slice::from_ref(&serial))?;
         let token = cx.existing_token(&serial)?;

@@ -62,7 +62,7 @@ impl Request for GetOtp {
         };
         let Some(token) = cx.view.token(&serial) else { return Ok(GetOtpReply::NotUnique(Vec::new())) };
         if otp_limit(cx, &token)? <= 0 {
-            cx.note("no policy of scope gettoken allows it");
+            cx.note("no policy in scope gettoken allows it");
             return Ok(GetOtpReply::NotAllowed);
         }
         let values = future_otps(cx, &serial, &token, 1)?;
@@ -120,7 +120,7 @@ impl Request for GetOtps {
     }
 }
 
-/// Requires the setting `linotpGetotp.active`, which is off by default.
+/// Requires the `linotpGetotp.active` setting, which is off by default.
 fn require_getotp_enabled(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if cx.view.configuration().settings.allows_otp_retrieval() {
         return Ok(());

@@ -48,7 +48,7 @@ pub struct ImportBatch {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BatchReport {
-    /// A row for each token.
+    /// The result for each token.
     pub rows: Vec<RowReport>,
     pub added: AddedTokens,
 }
@@ -148,7 +148,7 @@ impl ImportBatch {
                 Err(refuse(format!("there is no realm '{realm}'")))
             }
             Some(realm) if !granted.has_realm(realm) => {
-                Err(refuse(format!("you do not have permission 'import' for realm {realm}")))
+                Err(refuse(format!("you do not have permission to import into realm {realm}")))
             }
             Some(realm) => Ok(Some(realm.clone())),
         }
@@ -270,7 +270,7 @@ fn check_seed(token_type: TokenType, draft: &TokenDraft) -> Result<(), Refusal> 
     key_bytes(seed.expose().as_bytes()).map(drop).map_err(Refusal::InvalidSeed)
 }
 
-/// Returns true if a stored token has this seed already.
+/// Returns true if a stored token already has this seed.
 fn has_seed(cx: &Context<'_>, serial: &Serial, stored: &TokenV1, seed: &SecretText) -> Result<bool, Stop> {
     let Some(sealed) = &stored.seed else { return Ok(false) };
     let opened = cx.facts.keyring.open(Purpose::Seed, serial.as_str(), sealed)?;

@@ -71,7 +71,7 @@ pub struct Reset {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetPin {
     pub serial: Option<String>,
-    /// `userpin`, and `sopin` of a smart card.
+    /// The `userpin` parameter and, for smart cards, `sopin`.
     pub pins: CardPins,
 }
 

@@ -1,4 +1,4 @@
-//! `admin/checkstatus`: the challenges of a transaction, a token or a user.
+//! `admin/checkstatus`: lists the challenges for a transaction, a token or a user.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,11 +17,11 @@ use crate::user::{Serial, TransactionId};
 /// Lists challenges. At least one of `transaction`, `serial` and `user` is required, and their results are combined.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckStatus {
-    /// `transactionid` or `state`.
+    /// The `transactionid` or `state` parameter.
     pub transaction: Option<String>,
-    /// `serial`: all challenges of a token.
+    /// Selects all challenges for this token.
     pub serial: Option<String>,
-    /// `user`: the open challenges of all tokens of a user.
+    /// Selects the open challenges for all of this user's tokens.
     pub user: UserParams,
     /// Includes closed challenges. LinOTP misleadingly calls this parameter `open`.
     pub include_closed: bool,

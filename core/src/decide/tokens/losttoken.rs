@@ -27,7 +27,7 @@ use crate::{random_text, serial};
 #[derive(Clone, Debug, Default)]
 pub struct LostToken {
     pub serial: Option<String>,
-    /// `type`: `password`, `email` or `sms`; anything else is `password`.
+    /// The replacement type: `password`, `email` or `sms`. Any other value is treated as `password`.
     pub kind: Option<String>,
     /// Overrides the owner's email address.
     pub email: Option<String>,
@@ -50,7 +50,7 @@ pub struct Replacement {
 
 struct ReplacementRules {
     length: u32,
-    /// Character classes of the password.
+    /// Character classes to use in the generated password.
     contents: Box<str>,
     validity: IntOrDuration,
 }
@@ -157,7 +157,7 @@ fn owner_of(cx: &mut Context<'_>, lost: &TokenV1, serial: &Serial) -> Result<Arc
     }
 }
 
-/// Returns a token's PIN in the form to store in token `to`. An encrypted PIN is re-encrypted for the new serial.
+/// Returns a copy of a token's PIN for storing in token `to`. An encrypted PIN is re-encrypted for the new serial.
 pub(crate) fn copy_pin(
     cx: &mut Context<'_>,
     from: &Serial,
@@ -195,7 +195,7 @@ fn replace(
     Ok(())
 }
 
-/// Returns the expiry time. A validity in days ends at 23:59, and a negative number means the default.
+/// Returns the expiry time. A period given in days ends at 23:59 on the last day; a negative value selects the default.
 fn expiry_time(valid: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
     let days = match valid {
         IntOrDuration::Seconds(seconds) => return Some(now.plus_seconds(seconds)),

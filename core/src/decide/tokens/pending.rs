@@ -20,7 +20,7 @@ use crate::token::seed_text;
 use crate::user::Serial;
 use crate::{seed, token_info};
 
-/// Tessera's token info keys for who started the enrollment and which token it replaces.
+/// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
 const STARTED_BY: &str = "begun_by";
 const REPLACES: &str = "replaces";
 /// LinOTP's token info key for the challenge lifetime.

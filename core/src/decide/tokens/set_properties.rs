@@ -54,7 +54,7 @@ pub enum TokenProperty {
     Phone(String),
 }
 
-/// Parameters of `admin/set` in the order of processing.
+/// The `admin/set` parameters, in processing order.
 const NAMES: [&str; 17] = [
     "pin",
     "MaxFailCount",
@@ -166,12 +166,12 @@ fn hash_name(name: &str, value: &str) -> Result<String, Refusal> {
     }
 }
 
-/// Checks a date of the form `DD/MM/YY HH:MM`.
+/// Validates a date in the format `DD/MM/YY HH:MM`.
 fn parse_date(name: &str, value: &str) -> Result<String, Refusal> {
     let text = value.trim();
     match parse_validity(text) {
         Some(_) => Ok(text.to_owned()),
-        None => Err(invalid_value(name, &format!("'{value}' is not a date of the form DD/MM/YY HH:MM"))),
+        None => Err(invalid_value(name, &format!("'{value}' is not a date in the format DD/MM/YY HH:MM"))),
     }
 }
 

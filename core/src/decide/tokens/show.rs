@@ -41,7 +41,7 @@ use sorting::SortBy;
 /// Lists tokens. The fields are raw request parameters, and empty strings are treated as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShowTokens {
-    /// `serial`, possibly with `*`.
+    /// The serial filter, which may contain `*` wildcards.
     pub serial: Option<String>,
     /// `user` with `realm` and `resConf`; the user may be a pattern or one of the special values.
     pub user: UserParams,
@@ -77,7 +77,7 @@ pub struct TokenPage<R = Vec<TokenRow>> {
     pub rows: R,
     pub pages: u64,
     pub page_size: u64,
-    /// Number of tokens on all pages.
+    /// Total number of tokens across all pages.
     pub tokens: u64,
     /// The 1-based number of this page.
     pub page: u64,
@@ -138,7 +138,7 @@ impl ShowTokens {
         cx.note(&format!("realm: {}, filter: {}", realm.unwrap_or("*"), text.unwrap_or_default()));
         let granted = granted_realms(cx, &[])?;
         if granted.is_empty() {
-            return Err(Refusal::NotAllowed("you have no permissions in scope admin".to_owned()).into());
+            return Err(Refusal::NotAllowed("you have no permissions in the admin scope".to_owned()).into());
         }
         let configuration = cx.view.configuration();
         let realms = self.restrict_realms(RealmFilter::parse(realm), &configuration, &granted)?;
@@ -213,7 +213,7 @@ impl ShowTokens {
         }
         match matching.any(|realm| granted.has_realm(realm)) {
             true => Ok(realms),
-            false if self.strict => Err(Refusal::NotAllowed("you have no access to this realm".to_owned())),
+            false if self.strict => Err(Refusal::NotAllowed("you cannot access this realm".to_owned())),
             false => Ok(RealmFilter::unfiltered()),
         }
     }

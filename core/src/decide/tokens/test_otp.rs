@@ -10,7 +10,7 @@ use crate::secret::SecretText;
 use crate::token::{Attempt, TokenError, Verification};
 use crate::user::Serial;
 
-/// Number of counters searched before the expected one.
+/// Number of counter values to search before the expected one.
 const LOOK_BEHIND: u64 = 100;
 /// Minimum search window. For a time-based token, this is several hours in each direction.
 const LOOK_AHEAD: u32 = 1000;
@@ -21,7 +21,7 @@ const LOOK_AHEAD: u32 = 1000;
 #[derive(Clone, Debug)]
 pub struct TestOtp {
     pub serial: Serial,
-    /// The code that the device shows, without PIN.
+    /// The code displayed on the device, without the PIN.
     pub otp: SecretText,
 }
 
@@ -99,7 +99,7 @@ mod tests {
     use crate::time::UnixMillis;
     use crate::token::init::{Init, SeedSource};
 
-    /// The key of RFC 4226 and RFC 6238 in hexadecimal.
+    /// The hex-encoded test key from RFC 4226 and RFC 6238.
     const SEED: &str = "3132333435363738393031323334353637383930";
 
     fn state(token_type: &str, digits: u32) -> TestState {
@@ -119,7 +119,7 @@ mod tests {
         state.run(&TestOtp { serial: "A1".into(), otp: otp.into() }).unwrap()
     }
 
-    /// The codes are those of RFC 4226, appendix D, and of `oathtool --hotp --counter=500`.
+    /// The codes come from RFC 4226 appendix D and `oathtool --hotp --counter=500`.
     #[test]
     fn classifies_hotp_codes() {
         let mut state = state("hmac", 6);

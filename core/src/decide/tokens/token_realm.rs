@@ -15,7 +15,7 @@ use crate::user::{RealmName, Serial};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetTokenRealms {
     pub serial: Option<String>,
-    /// `realms`, separated by commas; empty for none. Realms that do not exist are ignored.
+    /// Comma-separated realm names, or empty to clear the realms. Unknown realms are ignored.
     pub realms: Option<String>,
 }
 

@@ -47,7 +47,7 @@ pub(crate) fn cancel_verification(token: &mut TokenV1) {
 #[derive(Clone, Debug, Default)]
 pub struct VerifyEnrollment {
     pub serial: Option<String>,
-    /// The code that the device shows, without PIN.
+    /// The code displayed on the device, without the PIN.
     pub otp: SecretText,
 }
 
@@ -103,7 +103,7 @@ mod tests {
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
-    /// The key of RFC 4226 in hexadecimal, and its first three codes.
+    /// The hex-encoded RFC 4226 test key and its first three codes.
     const SEED: &str = "3132333435363738393031323334353637383930";
     const CODES: [&str; 3] = ["755224", "287082", "359152"];
 

@@ -206,7 +206,7 @@ impl Request for DelRealm {
 }
 
 impl Request for SetDefaultRealm {
-    /// Whether there is a default realm now.
+    /// Whether a default realm is set after the change.
     type Reply = bool;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 

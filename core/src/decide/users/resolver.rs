@@ -31,11 +31,11 @@ fn is_valid_name(text: &str) -> bool {
     text.chars().count() >= 4 && text.chars().all(is_allowed)
 }
 
-/// `system/getResolvers`: all definitions by name.
+/// `system/getResolvers`: lists all resolver definitions by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GetResolvers;
 
-/// `system/getResolver`: one definition.
+/// `system/getResolver`: returns a single resolver definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetResolver {
     pub resolver: Option<String>,
@@ -118,7 +118,7 @@ impl Request for GetResolver {
             return Err(Refusal::MissingParameter("resolver").into());
         };
         if name.is_empty() {
-            return Err(Refusal::Other("the parameter 'resolver' is empty".to_owned()).into());
+            return Err(Refusal::Other("the 'resolver' parameter is empty".to_owned()).into());
         }
         cx.audit.success = true;
         cx.audit.info = name.into();

@@ -25,7 +25,7 @@ pub struct GetResolverOverview {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolverOverview {
-    /// Resolvers with the realms they are in.
+    /// Each resolver and the realms that use it.
     pub resolvers: Vec<(ResolverView, Vec<RealmName>)>,
     pub realms: Vec<RealmView>,
     pub unavailable: BTreeMap<ResolverSpec, ResolverFailure>,

@@ -57,7 +57,7 @@ impl UserList {
         };
         cx.audit.user = parsed.map_or("", |parsed| parsed.login).into();
         cx.audit.realm = realm.as_ref().map_or("", RealmName::as_str).into();
-        // A resolver given without a realm is looked for in all realms.
+        // If a resolver is given without a realm, search all realms for it.
         let pattern = match (&realm, named, resolver) {
             (_, None, Some(_)) => "*",
             (Some(realm), _, _) => realm.as_str(),
@@ -120,7 +120,7 @@ mod tests {
         ];
         for (user, realm, res_conf, expected) in table {
             let mut state = with_admins();
-            // A resolver that is in no realm any more.
+            // A resolver that no longer belongs to any realm.
             state.add_realm("old", &["fresh"]);
             state.delete(Key::Realm(RealmName::from("old")));
             state.add_user("fresh", "dora", "u4");

@@ -1,4 +1,4 @@
-//! The examples of RFC 6030, figures 2, 6 and 7.
+//! Tests based on the examples in RFC 6030 (figures 2, 6 and 7).
 
 use super::super::summarize;
 use data_encoding::BASE64;

@@ -19,7 +19,7 @@ pub struct InvalidPattern {
     problem: Box<str>,
 }
 
-/// A pattern that the whole text has to match.
+/// A pattern that must match the entire input.
 #[derive(Clone, Debug)]
 pub struct Pattern {
     /// The pattern's source text. Input equal to it always matches, even if it contains regex metacharacters.
@@ -149,7 +149,7 @@ fn invalid(expression: &str, error: &impl std::fmt::Display) -> InvalidPattern {
 
 /// Extracts the cause from a multi-line regex error.
 fn last_line(message: &str) -> Box<str> {
-    let line = message.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("it does not compile");
+    let line = message.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("compilation failed");
     line.trim().trim_start_matches("error: ").into()
 }
 

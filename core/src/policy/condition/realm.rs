@@ -1,4 +1,4 @@
-//! The realm column.
+//! Parsing and matching of a policy's realm column.
 
 use super::{Specificity, entries, split_negation};
 

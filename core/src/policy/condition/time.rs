@@ -1,4 +1,4 @@
-//! The time column: cron-like windows on the wall clock.
+//! The time column of a policy: cron-like windows in wall-clock time.
 //!
 //! This module parses the stored form, which all nodes interpret identically. [`normalize()`] validates user input and
 //! converts it to that form.

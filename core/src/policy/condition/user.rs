@@ -1,4 +1,4 @@
-//! The user column.
+//! Parsing and matching of a policy's user column.
 //!
 //! Attributes such as groups can have several values. `==` and `~=` match if any value does, and `!=` matches if none
 //! is equal. If a resolver treats logins as case-insensitive, its attribute values are compared case-insensitively too.

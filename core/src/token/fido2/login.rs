@@ -156,7 +156,7 @@ pub(super) fn issue_challenge(
     })
 }
 
-/// Checks the answer to a challenge.
+/// Verifies the response to a challenge.
 pub(super) fn verify(
     attempt: &Attempt<'_>,
     answered: AnsweredChallenge<'_>,

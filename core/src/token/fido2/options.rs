@@ -89,7 +89,7 @@ pub(super) struct CreationOptions<'a> {
     pub(super) user: UserEntity<'a>,
     pub(super) challenge: &'a str,
     pub(super) pub_key_cred_params: [CredentialParameter; 3],
-    /// In milliseconds.
+    /// The timeout in milliseconds.
     pub(super) timeout: u64,
     pub(super) exclude_credentials: Vec<CredentialDescriptor>,
     pub(super) authenticator_selection: AuthenticatorSelection<'a>,
@@ -104,7 +104,7 @@ pub(super) struct CreationOptions<'a> {
 #[serde(rename_all = "camelCase")]
 pub(super) struct RequestOptions<'a> {
     pub(super) challenge: &'a str,
-    /// In milliseconds.
+    /// The timeout in milliseconds.
     pub(super) timeout: u64,
     pub(super) rp_id: &'a str,
     pub(super) allow_credentials: [CredentialDescriptor; 1],

@@ -220,7 +220,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     }
     let model = format_aaguid(&new_credential.model);
     if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
-        return Err(Refusal::Other(format!("authenticators of model {model} may not be enrolled")).into());
+        return Err(Refusal::Other(format!("authenticators of model {model} cannot be enrolled")).into());
     }
     let id = base64url::encode(new_credential.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {

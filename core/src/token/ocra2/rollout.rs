@@ -1,5 +1,5 @@
 //! The OCRA2 app rollout. The app gets a shared secret, derives its key from that and an out-of-band activation code,
-//! and then proves the key by answering a challenge.
+//! and then proves possession of the key by answering a challenge.
 
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use zeroize::Zeroizing;
@@ -30,7 +30,7 @@ pub(crate) const SHARED_SECRET: &str = "sharedSecret";
 const NONCE: &str = "nonce";
 
 const NONCE_BYTES: usize = 64;
-/// The last part of the nonce is the salt of the key derivation.
+/// Length of the key derivation salt, which is taken from the end of the nonce.
 const SALT_BYTES: usize = 8;
 const ITERATIONS: u32 = 10_000;
 /// The apps expect this length regardless of the suite's hash.
@@ -98,7 +98,7 @@ pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop>
     }
 }
 
-/// Phase 0: the shared secret is given or generated; the token is disabled until it is activated.
+/// Phase 0: stores the supplied or generated shared secret. The token stays disabled until it is activated.
 pub(super) fn begin(
     cx: &mut Context<'_>,
     request: &Init,
@@ -139,7 +139,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Phase 1: the key is derived, the token enabled, and a challenge issued to prove that the app has the key too.
+/// Phase 1: derives the key, enables the token, and issues a challenge to verify that the app has the same key.
 pub(super) fn activate(
     cx: &mut Context<'_>,
     request: &Init,

@@ -31,7 +31,7 @@ const PRIVATE_BASE: u32 = 1 << 30;
 /// Name of the cluster secret from which the keys of private partitions are derived.
 const ROOT_KEY: &str = "pairing-root-key";
 
-/// Opens a token for pairing, and returns its partition. Earlier pairing URLs of a private partition become invalid.
+/// Starts pairing and returns the token's partition. For a private partition, this invalidates earlier pairing URLs.
 pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Result<u32, Stop> {
     let from_policy = match resolve_owner(cx, token)? {
         Some(owner) => value(cx, &PARTITION, PolicyTarget::user(&owner))?,

@@ -97,7 +97,7 @@ fn phone_public_key(token: &TokenV1) -> Option<[u8; 32]> {
     key.try_into().ok()
 }
 
-/// Sends a request to the phone, and returns what the phone has to sign.
+/// Sends a push request to the phone and returns the data that the phone must sign.
 pub(super) fn issue_challenge(
     cx: &mut Context<'_>,
     trigger: &Trigger<'_>,

@@ -35,7 +35,7 @@ const CREDENTIAL: &str = "enrollment_credential";
 const CREDENTIAL_UNTIL: &str = "enrollment_until";
 
 const PAIRING_MINUTES: u64 = 10;
-/// Name of the cluster secret with the key that signs requests.
+/// Name of the cluster secret that holds the request signing key.
 const SIGNING_KEY: &str = "push-signing-key";
 /// The number of buttons that the phone offers when the user must pick the one shown at login.
 const BUTTONS: usize = 3;
@@ -91,7 +91,7 @@ fn normalize_url(url: &str) -> Result<String, Stop> {
         let text = format!("policy action {}: {problem}", PUSHTOKEN_PAIRING_URL.name);
         Stop::from(Refusal::Other(text))
     };
-    let (scheme, rest) = url.trim().split_once("://").ok_or_else(|| refuse("a URL is expected"))?;
+    let (scheme, rest) = url.trim().split_once("://").ok_or_else(|| refuse("expected a URL"))?;
     let scheme = scheme.to_lowercase();
     let (host, path) = rest.split_at_checked(rest.find('/').unwrap_or(rest.len())).unwrap_or((rest, ""));
     let port = match scheme.as_str() {

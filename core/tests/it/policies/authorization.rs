@@ -108,7 +108,7 @@ cases! {
         assert_eq!(detail.user.unwrap()["username"].as_deref(), Some("hans"));
     }
 
-    /// Every call that answers in JSON includes details.
+    /// Every endpoint that returns JSON includes details.
     check_by_transaction_returns_the_owners_details(site) {
         site.policy(a("detail_on_success, detail_on_fail").user("hans"));
         site.policy(a("detail_on_fail").named("F")).policy(p("challenge_response=*").named("C"));
@@ -144,7 +144,7 @@ cases! {
         let init = init_request("UBAM01382015", "1234", "hans", "");
         site.init(&Init { token_type: Some("yubikey".to_owned()), seed, ..init }).unwrap();
         site.policy(a("detail_on_success").user("hans")).policy(a("detail_on_fail").named("F"));
-        // The OTP is explained in `types/yubikey.rs`.
+        // See `types/yubikey.rs` for the source of this OTP.
         let pass = Some(SecretText::from("1234ecebeeejedecebegfcniufvgvjturjgvinhebbbertjnihit"));
         let check = CheckYubikey { pass, ..CheckYubikey::default() };
         let verdict = site.state.run(&check).unwrap();

@@ -110,7 +110,7 @@ cases! {
         assert_eq!(ids, [("H1", &*first), ("T1", &*second)]);
         site.no_challenge(&answer("hans", "000000", transaction_id.as_str()));
         assert_eq!((site.failures("H1"), site.failures("T1")), (1, 1));
-        // The fixture's clock is set to 2026-11-21T20:30:00Z; `oathtool --totp -N`.
+        // The fixture's clock is set to 2026-11-21T20:30:00Z. The OTP comes from `oathtool --totp -N`.
         assert!(site.state.run(&answer("hans", "744417", transaction_id.as_str())).unwrap().accepted);
         assert_eq!(&*site.state.last_audit().serial, "T1");
         site.no_challenge(&answer("hans", O[0], transaction_id.as_str()));

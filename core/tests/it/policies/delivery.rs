@@ -229,7 +229,7 @@ cases! {
         assert_eq!(text.fill(content.placeholder_values(), None).body.expose(), format!("A {}", O[1]));
     }
 
-    /// Within `SMSBlockingTimeout` (60 seconds) a request gets a challenge of its own, and nothing is sent.
+    /// Within `SMSBlockingTimeout` (60 seconds), a request gets its own challenge, but no message is sent.
     no_message_is_resent_during_the_cooldown(site) {
         site.with_message_token("sms");
         let first = site.challenge(&request("hans", "1234"));

@@ -64,7 +64,7 @@ fn site() -> Site {
     site
 }
 
-/// Sets the calling station of a check.
+/// Sets the Calling-Station-Id on a login request.
 fn with_calling_station(check: Check, station: &str) -> Check {
     Check { source: LoginSource { station: CallingStation::new(station), ..LoginSource::default() }, ..check }
 }

@@ -1,4 +1,4 @@
-//! The manual's table of actions matches the catalogue.
+//! Checks that the table of actions in the manual matches the catalogue.
 
 use std::fmt::Write as _;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Administrators and their rights.
+//! Tests for administrator permissions.
 
 use tessera_core::context::Request;
 use tessera_core::decide::directory::user::UserParams;
@@ -285,7 +285,7 @@ cases! {
 }
 
 impl Site {
-    /// Stores a policy without checking any rights.
+    /// Stores a policy, bypassing permission checks.
     #[track_caller]
     fn policy_unchecked(&mut self, policy: P<'_>) -> &mut Self {
         let administrator = self.state.caller.administrator.take();

@@ -1,4 +1,4 @@
-//! The fixture of the policy tests: realms r1 (default), r2 and r12, the users hans, eva and max, hans's token H1.
+//! Fixture for the policy tests: realms r1 (default), r2 and r12; users hans, eva and max; and hans's token H1.
 
 use std::sync::Arc;
 
@@ -119,7 +119,7 @@ impl Site {
         site
     }
 
-    /// From now on, requests come from this administrator, who is in the resolver `local_admins`.
+    /// Sends subsequent requests as the given administrator from the `local_admins` resolver.
     pub(super) fn as_admin(&mut self, login: &str) -> &mut Self {
         let spec = "useridresolver.SQLIdResolver.IdResolver.LinOTP_local_admins";
         let resolver = ResolverV1 { kind: ResolverKind::Sql, parameters: Default::default(), readonly: true };
@@ -165,7 +165,7 @@ impl Site {
         add_provider(&mut self.state, channel, name);
     }
 
-    /// Stores a policy that must be accepted.
+    /// Stores a policy and asserts that it is accepted.
     #[track_caller]
     pub(super) fn policy(&mut self, policy: P<'_>) -> &mut Self {
         self.set(policy).unwrap_or_else(|refusal| panic!("{policy:?}: {refusal}"));
@@ -195,7 +195,7 @@ impl Site {
         self
     }
 
-    /// Expects a check to open one challenge; returns its id.
+    /// Asserts that a login triggers one challenge, and returns its ID.
     #[track_caller]
     pub(super) fn challenge(&mut self, request: &Check) -> String {
         let verdict = self.state.run(request).unwrap();
@@ -206,7 +206,7 @@ impl Site {
         }
     }
 
-    /// Expects a check to be refused without a challenge.
+    /// Asserts that a login is rejected without a challenge.
     #[track_caller]
     pub(super) fn no_challenge(&mut self, request: &Check) -> &mut Self {
         let verdict = self.state.run(request).unwrap();

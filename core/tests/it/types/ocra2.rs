@@ -70,7 +70,7 @@ fn answer_to(suite: &str, question: &str, counter: u64) -> String {
     otp(suite, Input { question, counter, ..Input::default() })
 }
 
-/// Answers a challenge by its transaction.
+/// Responds to the challenge with the given transaction ID.
 #[track_caller]
 fn answer(state: &mut TestState, transaction: &str, pass: &str) -> bool {
     match state.run(&transaction_request(transaction, pass)).unwrap() {
@@ -209,7 +209,7 @@ fn counter_advances_and_older_responses_are_rejected() {
     assert_eq!(state.usage("A").next_counter, 14);
 }
 
-/// A challenge supplied by the client is accepted only where a counter or the time rules out a replay.
+/// A challenge supplied by the client is accepted only if a counter or timestamp prevents replays.
 #[test]
 fn client_supplied_challenge_cannot_be_replayed() {
     let direct = |state: &mut TestState, otp: &str| {

@@ -1,4 +1,4 @@
-//! OTPs that other servers check: `remote` and `radius`.
+//! Tests for `remote` and `radius` tokens, whose OTPs are verified by an upstream server.
 
 use std::sync::Arc;
 

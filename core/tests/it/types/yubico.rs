@@ -1,4 +1,4 @@
-//! Yubikeys that a validation server checks. Signatures were generated with
+//! Yubikeys verified by a validation server. Signatures were generated with
 //! `printf 'nonce=…&otp=…&status=…&t=…' | openssl dgst -sha1 -hmac secret -binary | base64`.
 
 use tessera_core::decision::Refusal;
@@ -69,7 +69,7 @@ fn only_a_signed_rejection_counts_as_a_failure() {
     }
 }
 
-/// With Caps Lock on, a Yubikey types capitals.
+/// With Caps Lock on, a Yubikey types its OTP in uppercase.
 #[test]
 fn otp_is_case_insensitive() {
     let mut state = state("OK", OK);

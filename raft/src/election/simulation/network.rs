@@ -179,7 +179,7 @@ impl RaftNetwork<TypeConfig> for Endpoint {
         _: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
-        unreachable!("the simulation builds no snapshots")
+        unreachable!("the simulation never builds snapshots")
     }
 
     fn backoff(&self) -> Backoff {

@@ -24,7 +24,7 @@ fn commit_update(previous: u64, committed: u64) -> proto::AppendRequest {
     proto::AppendRequest { is_notice: true, ..request(previous, 0, committed) }
 }
 
-/// A pipeline with the member's end of its stream.
+/// A pipeline and the follower's end of its stream.
 struct Fixture {
     pipeline: Pipeline,
     pipelines: Pipelines,

@@ -10,9 +10,9 @@ use tessera_core::decide::tokens::revocation::user::{EndSessions, SignOutSummary
 
 #[derive(Serialize, JsonSchema)]
 struct EndedSessions {
-    /// The number of sessions that were ended in the portal and at `/userservice`.
+    /// The number of portal and `/userservice` sessions that were ended.
     sessions: u32,
-    /// The number of links created by the user that were revoked.
+    /// The number of user-created links that were revoked.
     links: u32,
     /// Whether the user's administrator sessions were also ended, because the user can log in as an administrator.
     administrator: bool,

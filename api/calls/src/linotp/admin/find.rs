@@ -91,7 +91,7 @@ pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
     ONE_SERIAL,
     &[
         required("otp", Secret, "the OTP"),
-        optional("window", Text, "how far to look back and ahead (default: `24h`)"),
+        optional("window", Text, "time span to search in each direction (default: `24h`)"),
     ],
 ]);
 

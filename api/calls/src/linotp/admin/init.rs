@@ -102,7 +102,7 @@ const TYPE_PARAMS: &[Param] = &[
     optional("yubico.tokenid", Text, "`yubico`: the first 12 characters of an OTP"),
     optional("phone", Text, "`sms` and `voice`: phone number to send OTPs to"),
     optional("email_address", Text, "`email`: address to send OTPs to"),
-    optional("attestationResponse", Text, "`fido2`, second step: the browser's response as JSON"),
+    optional("attestationResponse", Text, "`fido2`, second step: the browser's response, as JSON"),
     optional("phase", OneOf(&["registration1", "registration2"]), "`u2f`: registration step"),
     optional("appid", Text, "`u2f`: application ID; overrides the policy"),
     optional("userpin", Secret, "`hmac` on a smart card: the card's user PIN, stored with the token"),
@@ -123,7 +123,7 @@ const UPSTREAM_PARAMS: &[Param] = &[
     optional("remote.local_checkpin", Flag, "`remote`: check the PIN locally (default: true)"),
     optional("radius.server", Text, "`radius`: `host` or `host:port`"),
     optional("radius.user", Text, "`radius`: user on the RADIUS server"),
-    optional("radius.secret", Secret, "`radius`: the secret shared with the server"),
+    optional("radius.secret", Secret, "`radius`: the shared secret for the server"),
     optional("radius.local_checkpin", Flag, "`radius`: check the PIN locally (default: false)"),
 ];
 

@@ -20,12 +20,12 @@ struct Invited<'a> {
 }
 
 pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<Invited<'_>>()])
-    .notes("Requires permission to enroll the type, and the `selfservice.url` setting. Revokes the user's previous link. Tessera extension.")
+    .notes("Requires the `selfservice.url` setting and permission to enroll this token type. Revokes the user's previous link. Tessera extension.")
     .takes(&[
         USER,
         &[
             optional("type", OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type (default: `totp`)"),
-            optional("send", Flag, "whether the link is sent by email (default: true)"),
+            optional("send", Flag, "whether to send the link by email (default: true)"),
         ],
     ])
     .extra_params("same parameters as `/admin/init`; serial and seed are always generated");

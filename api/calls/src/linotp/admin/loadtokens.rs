@@ -90,7 +90,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     match end {
         Ok(()) => Ok(summary.reply(&form, dry_run)),
         Err(ImportJobError::Refused(refusal)) => refuse(&call, &form, refusal_message(refusal)?).await,
-        Err(ImportJobError::Run(problem)) => Ok(error::run_error(&problem)),
+        Err(ImportJobError::Run(problem)) => Ok(error::reply_for_run_error(&problem)),
     }
 }
 
@@ -121,7 +121,7 @@ fn refusal_message(refusal: Refusal) -> Result<String, Failure> {
 /// Audits the rejection and renders it in the request's reply format.
 async fn refuse(call: &Call, form: &ImportReplyFormat, problem: String) -> Result<Reply, Failure> {
     match call.run(RejectedRequest::new(Refusal::Other(problem.clone()))).await {
-        Err(Failure::Run(error)) => Ok(error::run_error(&error)),
+        Err(Failure::Run(error)) => Ok(error::reply_for_run_error(&error)),
         Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
             Ok(form.failure(&problem))
         }

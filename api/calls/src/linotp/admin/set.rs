@@ -12,7 +12,7 @@ use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty}
 use tessera_core::decision::Refusal;
 use tessera_core::token::init::CardPins;
 
-pub(crate) const SET: Doc = Doc::new("Changes properties of tokens.", &[value::<Members<u64>>()])
+pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Members<u64>>()])
     .notes("Parameter names are case-insensitive. Returns the number of changed tokens per property.")
     .takes(&[
         SERIAL,
@@ -67,7 +67,7 @@ pub(crate) const SET_PIN: Doc =
 
 const CARD_PINS: &[Param] = &[
     optional("userpin", Secret, "the PIN; required unless the token is on a smart card"),
-    optional("sopin", Secret, "the PIN of a smart card's security officer"),
+    optional("sopin", Secret, "the smart card's security officer PIN"),
 ];
 
 pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {

@@ -87,7 +87,7 @@ pub(crate) const SHOW: Doc =
         .takes(&[
             USER,
             &[
-                optional("serial", Text, "serial number, `*` is a wildcard"),
+                optional("serial", Text, "serial number; `*` is a wildcard"),
                 optional("viewrealm", Text, "filter by realm: comma-separated names or a pattern"),
                 optional("filter", Text, "text to find in the description, serial number, type or owner"),
                 optional(

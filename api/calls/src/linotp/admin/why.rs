@@ -49,7 +49,7 @@ struct LastLogin {
     result: &'static str,
     /// The reason recorded in the audit log.
     detail: String,
-    /// Stable code of the reason for a failed login, such as `wrong_otp`. Tessera extension.
+    /// Stable reason code for a failed login, such as `wrong_otp`. Tessera extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
     serial: String,

@@ -23,7 +23,7 @@ struct Resolver {
     #[serde(rename = "type")]
     kind: &'static str,
     spec: String,
-    /// `true` or `null`.
+    /// `true` if the resolver is read-only, otherwise `null`.
     readonly: Option<bool>,
     admin: bool,
     realms: Vec<String>,
@@ -51,7 +51,7 @@ const RESOLVER: Param = path_param("resolver", "name of the resolver");
 
 const NOT_FOUND: &[(u16, &str)] = &[(404, "The resolver or user was not found.")];
 
-pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[value::<Paged<User>>()])
+pub(crate) const USERS: Doc = Doc::new("Searches for users in a resolver.", &[value::<Paged<User>>()])
     .takes(&[
         &[RESOLVER],
         PAGING,
@@ -98,8 +98,8 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     Ok(reply::list(is_long, found))
 }
 
-pub(crate) const USER: Doc = Doc::new("Shows a user of a resolver.", &[value::<User>()])
-    .takes(&[&[RESOLVER, path_param("user", "id of the user in the resolver")]])
+pub(crate) const USER: Doc = Doc::new("Shows a user from a resolver.", &[value::<User>()])
+    .takes(&[&[RESOLVER, path_param("user", "ID of the user in the resolver")]])
     .statuses(NOT_FOUND);
 
 pub(crate) async fn user(call: Call) -> Result<Reply, Failure> {

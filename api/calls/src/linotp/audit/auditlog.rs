@@ -38,7 +38,7 @@ struct Record<'a> {
     clearance_level: u32,
     /// Whether the row is unchanged since it was written.
     signature_check: bool,
-    /// Stable code of the reason for a failed login, such as `wrong_otp`. Tessera extension.
+    /// Stable reason code for a failed login, such as `wrong_otp`. Tessera extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
 }
@@ -58,7 +58,7 @@ struct Page<'a> {
 
 const FILTER_DOC: &str = "filter on this column; `*` is a wildcard";
 
-pub(crate) const AUDITLOG: Doc = Doc::new("Lists the audit log, newest first.", &[value::<Page<'_>>()])
+pub(crate) const AUDITLOG: Doc = Doc::new("Lists audit log rows, newest first.", &[value::<Page<'_>>()])
     .takes(&[&[
         optional("page", Number, "page number, starting at 0"),
         optional("pageSize", Number, "rows per page (default: 15); 0 for all"),

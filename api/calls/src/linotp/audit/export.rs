@@ -2,7 +2,7 @@
 //! the audit log.
 //!
 //! Each line is a JSON object: the starting position in the chain, then the rows with their hashes. `tessera audit
-//! verify --file` checks it; docs/operations.md explains how other programs can.
+//! verify --file` checks it; docs/operations.md explains how to verify it with other tools.
 
 use data_encoding::HEXLOWER;
 use http::HeaderValue;
@@ -23,7 +23,7 @@ pub(crate) const EXPORT: Doc = Doc::new(
     "Exports the audit log with its hashes and signatures.",
     &[Content::Other("application/x-ndjson")],
 )
-.takes(&[&[optional("from", Number, "number of the first row; the oldest if omitted")]]);
+.takes(&[&[optional("from", Number, "first row to export; defaults to the oldest")]]);
 
 pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);

@@ -12,7 +12,7 @@ use tessera_core::decide::admins::audit_access::ViewAudit;
 struct Key {
     /// `Ed25519`.
     algorithm: &'static str,
-    /// The public key in PEM.
+    /// The public key in PEM format.
     public_key: Option<String>,
 }
 

@@ -21,7 +21,7 @@ use super::{COLUMNS, RowFormat, quoted};
 const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
 const ATTACHMENT: HeaderValue = HeaderValue::from_static("attachment; filename=linotp-audit.csv");
 
-/// Rows per page unless the client specifies a number.
+/// The default number of rows per page.
 const DEFAULT_PAGE_SIZE: u64 = 15;
 
 /// The names of a row's cells, in order.
@@ -56,7 +56,7 @@ struct Row {
     /// The names of the cells.
     #[serde(skip_serializing_if = "Option::is_none")]
     data: Option<[&'static str; 17]>,
-    /// Stable code of the reason for a failed login, such as `wrong_otp`. Tessera extension.
+    /// Stable reason code for a failed login, such as `wrong_otp`. Tessera extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
 }
@@ -75,7 +75,7 @@ const FILTER_DOC: &str = "pattern for this column: `%` matches any string, `_` a
 
 const FILTERS: &[Param] = &[
     optional("number", Text, FILTER_DOC),
-    optional("date", Text, "pattern for the time in UTC, as `2026-11-21T20:33:12.620+00:00`"),
+    optional("date", Text, "pattern for the UTC time, such as `2026-11-21T20:33:12.620+00:00`"),
     optional("action", Text, FILTER_DOC),
     optional("action_detail", Text, FILTER_DOC),
     optional("success", Text, "`1` or `0`"),
@@ -85,7 +85,7 @@ const FILTERS: &[Param] = &[
     optional("realm", Text, FILTER_DOC),
     optional("administrator", Text, FILTER_DOC),
     optional("info", Text, FILTER_DOC),
-    optional("linotp_server", Text, "pattern for the name of the node"),
+    optional("linotp_server", Text, "pattern for the node name"),
     optional("client", Text, "pattern for the client's address"),
     optional("log_level", Text, FILTER_DOC),
     optional("clearance_level", Text, FILTER_DOC),

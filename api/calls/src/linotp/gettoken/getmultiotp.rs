@@ -16,7 +16,7 @@ use tessera_core::token::UpcomingOtps;
 use super::{map_failure, uncached};
 
 pub(crate) const GETMULTIOTP: Doc =
-    Doc::new("Lists the next OTPs of a token.", &[value::<Listed<'_>>(), Content::Other("text/html")])
+    Doc::new("Lists a token's upcoming OTPs.", &[value::<Listed<'_>>(), Content::Other("text/html")])
         .notes(
             "Must be enabled in the node settings, the system configuration and a policy. The policy limits the count.",
         )

@@ -15,10 +15,11 @@ use crate::linotp::token_rows::list_tokens;
 type Cells =
     (String, bool, String, Vec<String>, &'static str, u32, String, u32, u32, u32, u32, String, String);
 
-pub(crate) const TOKEN_VIEW: Doc = Doc::new("Lists tokens for a table.", &[value::<Table<Vec<AnyJson>>>()])
-    .notes("`qtype` can be `loginname`, `realm` or `all`.")
-    .takes(&[GRID_PARAMS])
-    .listing();
+pub(crate) const TOKEN_VIEW: Doc =
+    Doc::new("Lists tokens in table format.", &[value::<Table<Vec<AnyJson>>>()])
+        .notes("`qtype` can be `loginname`, `realm` or `all`.")
+        .takes(&[GRID_PARAMS])
+        .listing();
 
 /// `qtype` selects the field to search: `loginname`, `realm` or `all`.
 pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {

@@ -16,9 +16,9 @@ use super::{GRID_PARAMS, GridQuery, Row, Table};
 const COLUMNS: [&str; 8] =
     ["username", "useridresolver", "surname", "givenname", "email", "mobile", "phone", "userid"];
 
-pub(crate) const USER_VIEW: Doc = Doc::new("Lists users for a table.", &[value::<Table<Vec<String>>>()])
+pub(crate) const USER_VIEW: Doc = Doc::new("Lists users in table format.", &[value::<Table<Vec<String>>>()])
     .notes("`qtype` is the name of an attribute.")
-    .takes(&[GRID_PARAMS, &[optional("realm", Text, "the realm; the default realm if omitted")]])
+    .takes(&[GRID_PARAMS, &[optional("realm", Text, "realm name; omit for the default realm")]])
     .listing();
 
 pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {

@@ -106,7 +106,7 @@ const FILTER: &[Param] = &[
 ];
 
 pub(crate) const SET_POLICY: Doc =
-    Doc::new("Creates or changes a policy.", &[value::<Members<Members<bool>>>()]).takes(&[&[
+    Doc::new("Creates or updates a policy.", &[value::<Members<Members<bool>>>()]).takes(&[&[
         required("name", Text, "policy name"),
         required("action", Text, "comma-separated actions"),
         required("scope", Text, "scope"),
@@ -235,7 +235,7 @@ fn row(policy: &Policy) -> Row<'_> {
 }
 
 pub(crate) const POLICIES_FLEXI: Doc =
-    Doc::new("Lists policies for a table.", &[Content::Other("text/html")]).takes(&[
+    Doc::new("Lists policies in table format.", &[Content::Other("text/html")]).takes(&[
         FILTER,
         &[
             optional("sortname", Text, "column to sort by (default: `name`)"),
@@ -265,10 +265,10 @@ pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const CHECK_POLICY: Doc =
     Doc::new("Lists the policies that allow an action.", &[value::<Permission>()]).takes(&[&[
         required("user", Text, "username"),
-        required("realm", Text, "realm of the user"),
+        required("realm", Text, "the user's realm"),
         required("scope", Text, "scope"),
         required("action", Text, "action"),
-        required("client", Text, "address of the client"),
+        required("client", Text, "the client's address"),
     ]]);
 
 pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
@@ -310,8 +310,8 @@ pub(crate) const EXPLAIN_POLICY: Doc =
             required("scope", Text, "scope"),
             required("action", Text, "action"),
             optional("user", Text, "username"),
-            optional("realm", Text, "realm of the user"),
-            optional("client", Text, "address of the client"),
+            optional("realm", Text, "the user's realm"),
+            optional("client", Text, "the client's address"),
             optional(
                 "draft",
                 Text,

@@ -70,7 +70,7 @@ struct GeneratedSecret<'a> {
     secret: Option<&'a str>,
 }
 
-pub(crate) const SET: Doc = Doc::new("Adds or changes a RADIUS client.", &[value::<GeneratedSecret<'_>>()])
+pub(crate) const SET: Doc = Doc::new("Adds or updates a RADIUS client.", &[value::<GeneratedSecret<'_>>()])
     .notes("Omitted parameters keep their current values.")
     .takes(&[
         NAME,

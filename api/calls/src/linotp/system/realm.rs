@@ -51,7 +51,7 @@ pub(crate) async fn get_default_realm(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetDefaultRealm).await?))
 }
 
-pub(crate) const SET_REALM: Doc = Doc::new("Creates or changes a realm.", &[value::<bool>()])
+pub(crate) const SET_REALM: Doc = Doc::new("Creates or updates a realm.", &[value::<bool>()])
     .takes(&[&[NAME, required("resolvers", List, "resolver specifications, as a list or comma-separated")]]);
 
 pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {

@@ -57,7 +57,7 @@ struct Unknown {
 
 const RESOLVER: Param = required("resolver", Text, "resolver name");
 
-pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, changes or renames a resolver.", &[value::<bool>()])
+pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, updates or renames a resolver.", &[value::<bool>()])
     .takes(&[&[
         required("name", Text, "resolver name"),
         required("type", OneOf(&["passwdresolver", "ldapresolver", "sqlresolver"]), "resolver type"),

@@ -19,7 +19,7 @@ struct MigrationResponse {
 }
 
 pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
-    "Reassigns the tokens of one resolver to the users with the same usernames in another.",
+    "Moves token assignments from one resolver to another, matching users by username.",
     &[value::<MigrationResponse>()],
 )
 .takes(&[&[required("from", Text, "source resolver"), required("to", Text, "target resolver")]])

@@ -13,15 +13,13 @@ struct Text {
     detail: &'static str,
 }
 
-pub(crate) const SET_PASSWORD: Doc = Doc::new(
-    "Changes your own password, if you are a local administrator.",
-    &[value_with_detail::<bool, Text>()],
-)
-.notes("This ends your sessions.")
-.takes(&[&[
-    required("old_password", Secret, "current password"),
-    required("new_password", Secret, "new password, at least 8 characters"),
-]]);
+pub(crate) const SET_PASSWORD: Doc =
+    Doc::new("Changes your own password (local administrators only).", &[value_with_detail::<bool, Text>()])
+        .notes("This ends your sessions.")
+        .takes(&[&[
+            required("old_password", Secret, "current password"),
+            required("new_password", Secret, "new password, at least 8 characters"),
+        ]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
     let (old, new) = (call.params.take_secret("old_password"), call.params.take_secret("new_password"));

@@ -18,7 +18,7 @@ const REPLIES: &[Content] = &[value::<Members<AnyJson>>()];
 
 const fn token_doc(summary: &'static str) -> Doc {
     Doc::new(summary, REPLIES)
-        .notes("The value is `{}` if the token is not the user's.")
+        .notes("The value is `{}` if the user does not own the token.")
         .takes(&[SESSION, ONE_SERIAL])
 }
 

@@ -1,4 +1,4 @@
-//! `ANY /userservice/history`: the user's own rows of the audit log.
+//! `ANY /userservice/history`: the user's own audit log entries.
 
 use schemars::JsonSchema;
 use serde::Serialize;

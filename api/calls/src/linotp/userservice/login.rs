@@ -34,7 +34,7 @@ pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one 
             optional("login", Text, "alias of `username`"),
             optional("realm", Text, "the user's realm"),
             optional("password", Secret, "the user's password"),
-            optional("otp", Secret, "the second factor, without PIN"),
+            optional("otp", Secret, "the second factor, without the PIN"),
             optional("serial", Text, "restrict to this serial number"),
             optional("data", Text, "ignored: the server chooses the challenge text"),
             optional("content_type", Text, "ignored"),

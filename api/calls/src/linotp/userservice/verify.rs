@@ -51,7 +51,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             .run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, serial))
             .await?
             .prompt;
-        let refusal = Refusal::Other("the token cannot be challenged".to_owned());
+        let refusal = Refusal::Other("cannot issue a challenge for this token".to_owned());
         return Ok(response::verdict(
             false,
             1,

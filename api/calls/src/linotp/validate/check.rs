@@ -49,7 +49,7 @@ pub(super) const OPTIONS: &[Param] = &[
     optional("transactionid", Text, "alias of `state`"),
     optional("transaction_id", Text, "alias of `state`"),
     optional("data", Text, "text for the challenge"),
-    optional("message", Text, "text for the challenge of an SMS token"),
+    optional("message", Text, "challenge text for an SMS token"),
     optional("challenge", Text, "if not empty, all other options are ignored"),
     optional("auth_info", Flag, "return the PIN and OTP lengths"),
     CALLING_STATION_ID,

@@ -12,7 +12,7 @@ use super::login_source::source;
 use super::response::{QrOptions, render};
 
 pub(crate) const CHECK_S: Doc = Doc::new(
-    "Checks the OTP of a token.",
+    "Checks an OTP against a token.",
     &[
         value_with_detail::<bool, Members<AnyJson>>(),
         Content::FalseStatus,

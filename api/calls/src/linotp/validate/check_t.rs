@@ -24,7 +24,7 @@ struct Value {
 }
 
 pub(crate) const CHECK_T: Doc = Doc::new(
-    "Checks the answer to a challenge.",
+    "Checks the response to a challenge.",
     &[
         value_with_detail::<Value, Members<AnyJson>>(),
         value_with_detail::<bool, Members<AnyJson>>(),

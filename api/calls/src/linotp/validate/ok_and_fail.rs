@@ -1,4 +1,4 @@
-//! `ANY /validate/ok` and `/validate/fail`: constant answers for probes.
+//! `ANY /validate/ok` and `/validate/fail`: fixed responses for probes.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, value};

@@ -41,8 +41,8 @@ pub(crate) const INITIALIZE: Doc =
     Doc::new("Issues a challenge for a usernameless passkey login.", &[value_with_detail::<bool, Detail<'_>>(), Content::Failure])
         .notes("Send the response to `/validate/check`. Nothing is stored, and `value` is false because no user has logged in yet.")
         .takes(&[&[
-            optional("type", OneOf(&["passkey"]), "the kind of challenge"),
-            optional("realm", Text, "realm whose domain to use; the default realm if omitted"),
+            optional("type", OneOf(&["passkey"]), "the challenge type"),
+            optional("realm", Text, "realm that determines the domain; omit for the default"),
         ]]);
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {

@@ -23,18 +23,16 @@ pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
 
 const SIGNATURE_PARAMS: &[Param] = &[required("signature", Text, "the app's signature")];
 
-pub(crate) const ACCEPT: Doc =
-    Doc::new("Confirms a login with the app of a `push` token.", &[value::<bool>()])
-        .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
+pub(crate) const ACCEPT: Doc = Doc::new("Confirms a login from the `push` token app.", &[value::<bool>()])
+    .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
 
 pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
     decide(&call, true).await
 }
 
-pub(crate) const REJECT: Doc =
-    Doc::new("Declines a login with the app of a `push` token.", &[value::<bool>()])
-        .notes("`true` means that the rejection was recorded.")
-        .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
+pub(crate) const REJECT: Doc = Doc::new("Declines a login from the `push` token app.", &[value::<bool>()])
+    .notes("`true` means that the rejection was recorded.")
+    .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
 
 pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {
     decide(&call, false).await

@@ -24,7 +24,7 @@ pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneC
     let Some((token, seconds)) = verdict.awaited_push() else { return Ok(PhoneConfirmation::NotRequired) };
     let limit = Duration::from_secs(seconds);
     call.extend_timeout(limit);
-    // Boxed so that logins that do not wait keep a small future.
+    // Boxed to keep the future small for logins that do not wait.
     if !Box::pin(call.shared.node.is_confirmed(&token.transaction_id, limit)).await? {
         return Ok(PhoneConfirmation::Unconfirmed);
     }

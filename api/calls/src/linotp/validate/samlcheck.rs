@@ -24,7 +24,7 @@ pub(crate) const SAMLCHECK: Doc = Doc::new(
     "Checks a user's OTP and returns their attributes.",
     &[value_with_detail::<Value, Members<AnyJson>>(), value_with_detail::<bool, Members<AnyJson>>()],
 )
-.notes("`attributes` is filled when `allowSamlAttributes` is `True` and the login succeeds.")
+.notes("`attributes` is populated when `allowSamlAttributes` is `True` and the login succeeds.")
 .takes(&[USER, OPTIONS])
 .extra_params("an option specific to the token type");
 

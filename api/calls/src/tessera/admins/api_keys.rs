@@ -16,7 +16,7 @@ struct Listed {
     /// Unix timestamp in seconds.
     created: u64,
     created_by: String,
-    /// Unix timestamp in seconds; `null` for never.
+    /// Unix timestamp in seconds; `null` if the key never expires.
     expires: Option<u64>,
 }
 
@@ -24,7 +24,7 @@ struct Listed {
 struct Created<'a> {
     /// The key. It is shown only once.
     key: &'a str,
-    /// Unix timestamp in seconds; `null` for never.
+    /// Unix timestamp in seconds; `null` if the key never expires.
     expires: Option<u64>,
 }
 

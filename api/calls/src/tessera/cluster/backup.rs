@@ -1,6 +1,6 @@
 //! `POST /cluster/backup`: streams the full state.
 //!
-//! The stream has only transport encryption, but the secrets in it stay encrypted with the cluster key.
+//! The stream is only encrypted in transit, but the secrets in it stay encrypted with the cluster key.
 
 use std::io;
 use std::pin::Pin;
@@ -19,7 +19,7 @@ use tessera_node::backup::{BackupStream, StartBackupError};
 const ARCHIVE: HeaderValue = HeaderValue::from_static("application/vnd.tessera.archive");
 
 pub(crate) const BACKUP: Doc = Doc::new(
-    "Streams the whole state for a backup.",
+    "Streams a backup of the entire state.",
     &[Content::Other("application/vnd.tessera.archive"), value::<bool>()],
 );
 

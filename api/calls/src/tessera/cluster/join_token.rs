@@ -10,7 +10,7 @@ use tessera_core::decide::cluster::node_registry::InviteNode;
 
 #[derive(Serialize, JsonSchema)]
 struct Token {
-    /// The id of the new node, which its certificate must carry.
+    /// The new node's ID, which must appear in its certificate.
     node: u64,
     /// The join token. It is shown only once.
     token: String,

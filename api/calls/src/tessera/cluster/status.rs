@@ -18,7 +18,7 @@ struct Member {
     voter: bool,
     /// `settled`, `joining` or `leaving`.
     condition: &'static str,
-    /// The reason why a member that is leaving cannot be removed yet.
+    /// Why a departing member cannot be removed yet.
     hindrance: Option<String>,
     term: u64,
     last: u64,

@@ -1,4 +1,4 @@
-//! Tests of issuing and checking session tokens.
+//! Tests for issuing and checking session tokens.
 
 use std::ops::ControlFlow;
 

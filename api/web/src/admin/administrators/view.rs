@@ -247,7 +247,7 @@ impl AdministratorsPage<'_> {
             Dialog::OwnPassword => (
                 language.say("Change your password", "Passwort ändern").to_owned(),
                 language.say(
-                    "You stay signed in here. Your other sessions end.",
+                    "You will stay signed in here. Other sessions will end.",
                     "Hier bleiben Sie angemeldet. Ihre anderen Sitzungen enden.",
                 ),
                 html! { (old_password_field(language)) (new_password_field(language, false)) },

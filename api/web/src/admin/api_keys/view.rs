@@ -67,7 +67,7 @@ pub(crate) struct Key {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expiry {
     NotSoon,
-    /// Within two weeks.
+    /// Expires within two weeks.
     Soon,
     Expired,
 }

@@ -102,7 +102,7 @@ mod tests {
 
     use tessera_api_ops::audit::labels;
 
-    /// The permissions table lists every endpoint.
+    /// Uses the permissions table as the list of all endpoints.
     #[test]
     fn every_endpoint_has_a_label() {
         let table = include_str!("../../../../tests/it/rights/table.txt");

@@ -251,7 +251,7 @@ fn format_duration(language: Language, seconds: u64) -> String {
 
 fn columns(language: Language, row: &Row) -> Markup {
     let (stored, date) = (&row.stored, timestamp(row.stored.at));
-    // The label, the name in exports, and the value.
+    // Each tuple is (label, export column name, value).
     let all: [(&str, &str, &str); 12] = [
         (language.say("Time", "Zeit"), "date", &date),
         (language.say("Action", "Aktion"), "action", &stored.action),

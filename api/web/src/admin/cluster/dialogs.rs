@@ -63,7 +63,7 @@ pub(crate) struct BackupForm<'a> {
 pub(crate) enum BackupProblem {
     TooShort,
     Mismatch,
-    /// Another backup is being taken from this node.
+    /// Another backup is in progress on this node.
     Busy,
 }
 
@@ -80,7 +80,7 @@ impl BackupForm<'_> {
             BackupProblem::Busy => language
                 .say(
                     "Another backup is in progress on this node. Wait for it to finish.",
-                    "Dieser Knoten sendet gerade eine andere Sicherung. Warten Sie, bis sie fertig ist.",
+                    "Auf diesem Knoten läuft bereits eine Sicherung. Warten Sie, bis sie fertig ist.",
                 )
                 .to_owned(),
         })

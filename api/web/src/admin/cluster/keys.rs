@@ -1,4 +1,4 @@
-//! `/manage/cluster/keys`: rotation of the cluster key.
+//! `/manage/cluster/keys`: cluster key rotation.
 
 pub(crate) mod handler;
 mod view;

@@ -1,4 +1,4 @@
-//! The table of nodes.
+//! The node table on the cluster page.
 
 pub(crate) mod handler;
 pub(crate) mod view;

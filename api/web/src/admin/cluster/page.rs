@@ -1,4 +1,4 @@
-//! The address of the cluster page and the permissions that its panels share.
+//! The cluster page's URL and the permissions shared by its panels.
 
 pub(crate) const PAGE: &str = "/manage/cluster";
 

@@ -76,7 +76,7 @@ impl QuorumStatus {
             Some(0) => (
                 Tone::Warn,
                 say(
-                    "Degraded. One more failure loses quorum.",
+                    "Degraded. One more failure will break quorum.",
                     "Beim nächsten Ausfall geht das Quorum verloren.",
                 ),
                 reachability,

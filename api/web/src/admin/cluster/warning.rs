@@ -94,7 +94,7 @@ impl Warning {
     fn help(&self, language: Language) -> String {
         let (english, german) = match self {
             Self::NoLeader => (
-                "Logins wait for the election, which usually takes less than a second. If it takes longer, check \
+                "Logins are paused during the election, usually for less than a second. If it takes longer, check \
                  the network between the nodes.",
                 "Anmeldungen warten auf die Wahl, meist weniger als eine Sekunde. Dauert es länger, prüfen Sie das \
                  Netzwerk zwischen den Knoten.",

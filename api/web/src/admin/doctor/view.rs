@@ -61,10 +61,10 @@ impl DoctorPage<'_> {
             (Tone::Success, say!(language, "No weaknesses found.", "Keine Schwachstellen gefunden."), text)
         } else {
             let text = language.say(
-                "A warning is a risk that you may accept, for example during a rollout.",
+                "A warning is a risk you may choose to accept, for example during a rollout.",
                 "Eine Warnung ist ein Risiko, das Sie hinnehmen können, etwa während eines Rollouts.",
             );
-            (Tone::Warn, say!(language, "Nothing serious found.", "Nichts Ernstes gefunden."), text)
+            (Tone::Warn, say!(language, "Nothing serious found.", "Keine ernsten Befunde."), text)
         };
         Note { tone, title: &title, text, buttons: None }.banner()
     }

@@ -60,7 +60,7 @@ impl Passkey<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let wrong_domain = say!(
             language,
-            "This page is not served from {0}. Open it under that domain, or have the user register in the \
+            "This page is not served from {0}. Open it on that domain, or have the user register in the \
              self-service portal.",
             "Die Adresse dieser Seite gehört nicht zu {0}. Öffnen Sie die Seite unter dieser Domain oder verweisen Sie den Benutzer auf das Self-Service-Portal.",
             self.domain

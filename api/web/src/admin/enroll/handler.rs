@@ -203,7 +203,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(&back))
 }
 
-/// Creates a link with which the user can enroll the token remotely.
+/// Creates a link that lets the user enroll the token remotely.
 async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
     let request = Invite { token: enroll_params::read(call)?, send_email: true };

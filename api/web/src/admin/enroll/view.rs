@@ -248,7 +248,7 @@ impl EnrollForm<'_> {
                 (hidden("genkey", "1"))
             },
             EnrollMethod::Yubikey => html! {
-                (secret_field("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. For many keys, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
+                (secret_field("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. To add keys in bulk, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
                 (text_field("public_uid", language.say("Public ID", "Öffentliche Kennung"), language.say("The fixed prefix of every code, if any", "Das feste Präfix jedes Codes, falls vorhanden"), ""))
             },
             EnrollMethod::Yubico => text_field(
@@ -289,7 +289,7 @@ impl EnrollForm<'_> {
                 p.soft { (language.say("The user scans a QR code at each login and enters the response. The phone can be offline.", "Bei jeder Anmeldung wird ein QR-Code gescannt und die Antwort eingegeben. Das Handy darf offline sein.")) }
             },
             EnrollMethod::Passkey => html! {
-                p.soft { (language.say("Register a key on this computer, then hand it to the user. Users add passkeys on their own phones themselves.", "Registrieren Sie einen Schlüssel an diesem Computer und übergeben Sie ihn dann. Passkeys auf dem eigenen Handy richten Benutzer selbst ein.")) }
+                p.soft { (language.say("Register a key on this computer, then hand it to the user. Users must set up phone passkeys themselves.", "Registrieren Sie einen Schlüssel an diesem Computer und übergeben Sie ihn dann. Passkeys auf dem eigenen Handy richten Benutzer selbst ein.")) }
             },
             EnrollMethod::RecoveryCodes => html! {
                 p.soft { (language.say("Ten printable single-use codes.", "Zehn Einmalcodes zum Ausdrucken.")) }

@@ -158,14 +158,14 @@ const PHRASES: &[Phrase] = &[
     phrase(
         ENROLLMENT,
         "tokencount",
-        ["A realm has at most {} active tokens", "Ein Realm hat höchstens {} aktive Token"],
+        ["A realm can have up to {} active tokens", "Ein Realm hat höchstens {} aktive Token"],
         &[],
     ),
     phrase(
         ENROLLMENT,
         "otp_pin_random",
         [
-            "A new token gets a random PIN of {} characters",
+            "New tokens get a random PIN of {} characters",
             "Ein neues Token bekommt eine zufällige PIN aus {} Zeichen",
         ],
         &[],
@@ -194,13 +194,13 @@ const PHRASES: &[Phrase] = &[
     phrase(
         SELF,
         "otp_pin_minlength",
-        ["A PIN has at least {} characters", "Eine PIN hat mindestens {} Zeichen"],
+        ["PINs must have at least {} characters", "Eine PIN hat mindestens {} Zeichen"],
         &[],
     ),
     phrase(
         SELF,
         "otp_pin_maxlength",
-        ["A PIN has at most {} characters", "Eine PIN hat höchstens {} Zeichen"],
+        ["PINs can have at most {} characters", "Eine PIN hat höchstens {} Zeichen"],
         &[],
     ),
     phrase(SELF, "otp_pin_contents", ["A PIN contains {}", "Eine PIN enthält {}"], &[]),
@@ -208,7 +208,7 @@ const PHRASES: &[Phrase] = &[
         SELF,
         "fresh_factor",
         [
-            "Changes need a second factor no older than {}",
+            "Changes require a second factor verified in the last {}",
             "Änderungen brauchen einen zweiten Faktor, nicht älter als {}",
         ],
         &[],
@@ -231,12 +231,12 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
     (
         "admin",
         "copytokenpin",
-        ["copy the PIN of a token to another one", "die PIN eines Tokens auf ein anderes übertragen"],
+        ["copy the PIN from one token to another", "die PIN eines Tokens auf ein anderes übertragen"],
     ),
     (
         "admin",
         "copytokenuser",
-        ["copy the owner of a token to another one", "den Besitzer eines Tokens auf ein anderes übertragen"],
+        ["copy the owner from one token to another", "den Besitzer eines Tokens auf ein anderes übertragen"],
     ),
     ("admin", "unpair", ["unpair tokens", "Token entkoppeln"]),
     ("admin", "totp_lookup", ["look up when a code was valid", "abfragen, wann ein Code gültig war"]),
@@ -248,7 +248,7 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
     ("admin", "setOCRAPIN", ["set the device PINs of signing apps", "Geräte-PINs von Signatur-Apps setzen"]),
     ("admin", "manageToken", ["move tokens to other realms", "Token in andere Realms verschieben"]),
     ("admin", "import", ["import token files", "Token-Dateien importieren"]),
-    ("admin", "getserial", ["find a token by its code", "ein Token an seinem Code erkennen"]),
+    ("admin", "getserial", ["find a token by its code", "ein Token anhand des Codes finden"]),
     ("admin", "userlist", ["view users", "Benutzer sehen"]),
     ("admin", "getotp", ["retrieve token codes", "Codes von Token abrufen"]),
     ("admin", "*", ["fully manage tokens and users", "Token und Benutzer voll verwalten"]),
@@ -265,7 +265,7 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
     ("cluster", "read", ["view nodes and keys", "Knoten und Schlüssel sehen"]),
     ("cluster", "backup", ["take backups", "Sicherungen anlegen"]),
     ("cluster", "members", ["add and remove nodes", "Knoten hinzufügen und entfernen"]),
-    ("cluster", "keys", ["rotate the cluster key", "den Schlüssel des Clusters wechseln"]),
+    ("cluster", "keys", ["rotate the cluster key", "den Cluster-Schlüssel wechseln"]),
     (
         "cluster",
         "maintenance",
@@ -285,7 +285,7 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
         "activeUsers",
         ["view the number of users with tokens", "die Anzahl der Benutzer mit Token sehen"],
     ),
-    ("reporting.access", "maximum", ["view peak token counts", "die höchste Zahl von Token sehen"]),
+    ("reporting.access", "maximum", ["view peak token counts", "die Token-Höchststände sehen"]),
     ("reporting.access", "period", ["view reports for a period", "Berichte für einen Zeitraum sehen"]),
     ("reporting.access", "show", ["view reports", "Berichte sehen"]),
     ("reporting.access", "delete_all", ["delete all reports", "alle Berichte löschen"]),
@@ -299,14 +299,14 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
     (SELF, "verify", ["test their tokens", "eigene Token testen"]),
     (SELF, "reset", ["unlock their tokens", "eigene Token entsperren"]),
     (SELF, "setOTPPIN", ["set their PIN", "die eigene PIN setzen"]),
-    (SELF, "setDescription", ["rename their tokens", "eigene Token benennen"]),
+    (SELF, "setDescription", ["rename their tokens", "eigene Token umbenennen"]),
     (
         SELF,
         "setMOTPPIN",
         ["set the device PIN of their mOTP app", "die Geräte-PIN der eigenen mOTP-App setzen"],
     ),
     (SELF, "history", ["view their token history", "den Verlauf der eigenen Token sehen"]),
-    (SELF, "getserial", ["find a token by its code", "ein Token an seinem Code erkennen"]),
+    (SELF, "getserial", ["find a token by its code", "ein Token anhand des Codes finden"]),
 ];
 
 /// Permissions whose names end in a token type.

@@ -165,7 +165,7 @@ impl FormFields<'_> {
         Some(text.trim().to_owned())
     }
 
-    /// Returns the actions after applying the add or remove button.
+    /// Returns the action list, updated if the add or remove button was clicked.
     fn actions(&self) -> Vec<Entry> {
         let dropped = self.0.text("drop").and_then(|position| position.parse().ok());
         let fields = self.0.iter().filter_map(|(name, value)| {

@@ -133,7 +133,7 @@ impl DryRun<'_> {
                 say!(language, "{user_name} does not match: {user}", "{user_name} gehört nicht zu: {user}")
             }
             Applicability::Mismatch(Column::Realm) => {
-                say!(language, "it is for the realm {realm}", "sie ist für den Realm {realm}")
+                say!(language, "it only applies to realm {realm}", "sie gilt für den Realm {realm}")
             }
             Applicability::Mismatch(Column::Client) => {
                 say!(language, "{from} is not in {client}", "{from} ist nicht in {client}")

@@ -167,7 +167,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     let dry_run = call.run_as("system/explainPolicy", draft.dry_run()).await?;
     if !dry_run.problems.is_empty() || !draft.errors.is_empty() {
         let problem = language.say(
-            "The policy was not saved. Fix the marked fields.",
+            "The policy was not saved. Fix the highlighted fields.",
             "Die Richtlinie wurde nicht gespeichert. Korrigieren Sie die markierten Felder.",
         );
         return redisplay_form(

@@ -1,4 +1,4 @@
-//! `/manage/policies/import`: the import of policy files.
+//! `/manage/policies/import`: policy file import.
 
 pub(crate) mod handler;
 mod view;

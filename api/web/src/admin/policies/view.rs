@@ -172,7 +172,7 @@ impl Policies<'_> {
                 ul { @for policy in group { li { (self.row(language, policy)) } } }
             }
             @if hidden > 0 { p.soft { (say!(language, "{hidden} more. Use the search to find them.",
-                "{hidden} weitere: Suchen Sie oben danach.")) } }
+                "{hidden} weitere. Nutzen Sie die Suche.")) } }
             @if visible.is_empty() {
                 p.soft {
                     @if self.query.is_empty() { (language.say("No policies yet.", "Noch keine Richtlinien.")) }

@@ -34,11 +34,11 @@ pub(crate) const fn purpose(channel: Channel, language: Language) -> &'static st
             ),
             Channel::Email => language.say(
                 "Add a mail server to send codes by email, for example until a lost phone is replaced.",
-                "Mit einem Mailserver können Codes per E-Mail kommen, etwa bis ein verlorenes Handy ersetzt ist.",
+                "Mit einem Mailserver senden Sie Codes per E-Mail, etwa bis ein verlorenes Handy ersetzt ist.",
             ),
             Channel::Voice => language.say(
                 "Add a voice service to deliver codes by phone call, including to landlines.",
-                "Mit einem Sprachdienst sagt ein Anruf den Code an, auch im Festnetz.",
+                "Mit einem Sprachdienst wird der Code per Anruf angesagt, auch im Festnetz.",
             ),
             Channel::Push => language.say(
                 "The LinOTP app requires its vendor’s push service. privacyIDEA Authenticator does not need one.",
@@ -103,7 +103,7 @@ pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'st
         ProviderClass::SmtpEmail => language.say("Mail server", "Mailserver"),
         ProviderClass::CustomVoice => language.say("Twilio voice service", "Sprachdienst mit Twilio"),
         ProviderClass::DefaultPush => {
-            language.say("Push service for the LinOTP app", "Push-Dienst für die App von LinOTP")
+            language.say("Push service for the LinOTP app", "Push-Dienst für die LinOTP-App")
         }
     }
 }

@@ -35,7 +35,7 @@ pub(crate) struct FormValues {
     pub(crate) values: BTreeMap<&'static str, Value>,
     pub(crate) timeout: String,
     pub(crate) json: String,
-    /// The JSON when the form was opened, used to detect edits.
+    /// The JSON as it was when the form was opened, used to detect edits.
     pub(crate) original: String,
     /// The recipient of the test message.
     pub(crate) to: String,
@@ -288,15 +288,15 @@ impl Provider<'_> {
             ),
             (true, Channel::Sms) => language.say(
                 "Users will no longer receive codes by SMS.",
-                "Dann bekommt niemand mehr Codes per SMS.",
+                "Benutzer erhalten keine Codes mehr per SMS.",
             ),
             (true, Channel::Email) => language.say(
                 "Users will no longer receive codes by email.",
-                "Dann bekommt niemand mehr Codes per E-Mail.",
+                "Benutzer erhalten keine Codes mehr per E-Mail.",
             ),
             (true, Channel::Voice) => language.say(
                 "Users will no longer receive codes by phone call.",
-                "Dann bekommt niemand mehr Codes per Anruf.",
+                "Benutzer erhalten keine Codes mehr per Anruf.",
             ),
             (true, Channel::Push) => language.say(
                 "The LinOTP app will no longer receive push notifications.",

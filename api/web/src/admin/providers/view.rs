@@ -48,7 +48,7 @@ impl ProvidersPage<'_> {
         html! {
             div.work.person {
                 div.head { h1 { (language.say("Messages", "Nachrichten")) } }
-                p.soft { (language.say("Providers that deliver codes. Each channel tries its providers from the top.",
+                p.soft { (language.say("Providers deliver codes. For each channel, they are tried in the order listed.",
                     "Anbieter für den Versand von Codes. Je Kanal wird der oberste zuerst verwendet.")) }
                 @for channel in Channel::ALL { (self.section(language, channel)) }
             }

@@ -232,7 +232,7 @@ pub(crate) fn new_secret_page(language: Language, name: &str, secret: &str) -> M
     let title = &say!(language, "Shared secret for {name}", "Shared Secret für {name}");
     let text = language.say(
         "Copy it now. It will not be shown again.",
-        "Kopieren Sie es jetzt. Es wird nur dieses eine Mal gezeigt.",
+        "Kopieren Sie es jetzt. Es wird nicht erneut angezeigt.",
     );
     html! {
         div.work.person.settings {

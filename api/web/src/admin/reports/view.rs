@@ -14,7 +14,7 @@ pub(crate) struct RealmCounts {
     pub(crate) enabled: u64,
     pub(crate) assigned: u64,
     pub(crate) owners: u64,
-    /// Users in the resolvers, if they were counted.
+    /// Number of users in the resolvers, or `None` if not counted.
     pub(crate) users: Option<u64>,
 }
 
@@ -155,7 +155,7 @@ impl TrendSection<'_> {
                     (self.table(language))
                     (self.steps(language))
                 } @else if self.is_recorded {
-                    p.soft { (language.say("No counts have changed since recording began.", "Seit Zahlen aufgezeichnet werden, hat sich keine geändert.")) }
+                    p.soft { (language.say("No counts have changed since recording began.", "Seit Beginn der Aufzeichnung gab es keine Änderungen.")) }
                 }
                 @if let Some(day) = self.purge_before {
                     (purge_dialog(language, day, csrf))
@@ -258,7 +258,7 @@ fn reporting_disabled_note(language: Language) -> Markup {
         button("", "/manage/policies/new", Some(Icon::Plus), language.say("New policy", "Neue Richtlinie"));
     Note {
         tone: Tone::Info,
-        title: language.say("Reporting is not enabled", "Zahlen werden nicht aufgezeichnet"),
+        title: language.say("Reporting is not enabled", "Berichte sind nicht aktiviert"),
         text: language.say(
             "To record the token count whenever it changes, add a policy with the scope reporting and the action \
              token_total.",

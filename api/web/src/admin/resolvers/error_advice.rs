@@ -74,7 +74,7 @@ const fn general_advice(cause: &FailureCause) -> (&'static str, &'static str) {
             "Öffnen Sie „Verschlüsselung“ und fügen Sie das CA-Zertifikat ein.",
         ),
         FailureCause::CertificateExpired => (
-            "Renew the server’s certificate. If it is current, check the system clocks.",
+            "Renew the server’s certificate. If it is still valid, check the system clocks.",
             "Erneuern Sie das Zertifikat des Servers. Ist es aktuell, prüfen Sie die Systemzeit.",
         ),
         FailureCause::CertificateInvalid => (

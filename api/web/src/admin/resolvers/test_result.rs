@@ -51,7 +51,7 @@ pub(crate) struct Placement {
     pub(crate) name: String,
     /// Selectable realms; `None` if the resolver is already in one.
     pub(crate) realms: Option<Vec<String>>,
-    /// The realm that was chosen: [`NEW_REALM`], a name, or empty for none.
+    /// The selected realm: [`NEW_REALM`], a name, or empty for none.
     pub(crate) realm: String,
     pub(crate) new_realm: String,
     pub(crate) problem: Option<String>,

@@ -15,7 +15,7 @@ pub(crate) enum ResolverType {
     ActiveDirectory,
     Directory,
     Database,
-    /// A file in passwd format, on every node.
+    /// A passwd-format file that must exist on every node.
     File,
     /// Imported users, stored in the cluster.
     Imported,
@@ -74,7 +74,7 @@ impl ResolverType {
             Self::Database => {
                 language.say("PostgreSQL, MySQL, MariaDB, SQLite", "PostgreSQL, MySQL, MariaDB, SQLite")
             }
-            Self::File => language.say("The same file on every node", "Dieselbe Datei auf jedem Knoten"),
+            Self::File => language.say("Must exist on every node", "Dieselbe Datei auf jedem Knoten"),
             Self::Imported => {
                 language.say("Upload a CSV file to the cluster", "CSV-Datei in den Cluster hochladen")
             }

@@ -1,4 +1,4 @@
-//! The known settings, with their labels and types. Keys match LinOTP's, which scripts and support tickets use.
+//! Known settings, with their labels and types. Keys match LinOTP's because scripts and support tickets refer to them.
 
 mod linotp_compat;
 mod security;

@@ -1,4 +1,4 @@
-//! `/manage/settings`: the settings of the cluster.
+//! `/manage/settings`: displays and saves cluster-wide settings.
 
 use std::collections::BTreeMap;
 

@@ -4,7 +4,7 @@ use tessera_core::settings::{check, parse_duration};
 
 use super::catalogue::{SettingSpec, SettingType};
 
-/// Switches that are enabled only by the literal value `true`.
+/// Boolean settings that are enabled only by the literal value `true`.
 const STRICT_SWITCHES: [&str; 5] = [
     "splitAtSign",
     "PassOnUserNotFound",

@@ -73,7 +73,7 @@ pub(crate) struct Row {
     /// The stored value; empty if unset or secret.
     pub(crate) original: String,
     pub(crate) value: String,
-    /// The value in a new cluster.
+    /// The value that a new cluster starts with.
     pub(crate) default: String,
     /// Whether the value differs from the default.
     pub(crate) is_changed: bool,
@@ -183,7 +183,7 @@ impl SettingsPage<'_> {
         let hits = self.hits();
         html! {
             @if self.query.is_empty() {} @else if hits.is_empty() {
-                p.soft { (language.say("No matching settings. For options per user or realm, see ", "Keine Treffer. Optionen je Benutzer oder Realm finden Sie unter "))
+                p.soft { (language.say("No matching settings. For per-user or per-realm options, see ", "Keine Treffer. Optionen je Benutzer oder Realm finden Sie unter "))
                     a href="/manage/policies" { (language.say("policies", "Richtlinien")) } "." }
             } @else {
                 ul.card.lines.hits {

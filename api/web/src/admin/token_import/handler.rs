@@ -33,7 +33,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     if !ctx.may("admin/import") {
         return Err(
-            Refusal::NotAllowed("you do not have the permission 'import' in any realm".to_owned()).into()
+            Refusal::NotAllowed("you do not have permission to import into any realm".to_owned()).into()
         );
     }
     let Some(action) = call.params.owned("action") else {

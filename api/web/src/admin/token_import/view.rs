@@ -351,7 +351,7 @@ pub(crate) struct ImportResult {
     pub(crate) created: u64,
     pub(crate) replaced: u64,
     pub(crate) unchanged: u64,
-    /// Numbers of the first few skipped lines.
+    /// Line numbers of the first few skipped lines.
     pub(crate) lines: Vec<u64>,
     pub(crate) skipped: u64,
 }

@@ -61,7 +61,7 @@ pub(crate) async fn try_code(call: &mut Call, serial: &str) -> Result<(), Failur
     let problem = match call.run_as("admin/getSerialByOtp", TestOtp { serial: serial.into(), otp }).await? {
         OtpTestResult::Valid => return Ok(()),
         OtpTestResult::Stale => language.say(
-            "This code is outdated: it or a later code has already been used.",
+            "This code, or a later one, has already been used.",
             "Dieser Code ist veraltet: Er oder ein späterer wurde bereits verwendet.",
         ),
         OtpTestResult::OutOfSync => language.say(

@@ -1,4 +1,4 @@
-//! Finds the tokens and users that match the query of the token list.
+//! Finds the tokens and users that match a search on the token list page.
 
 use std::time::Duration;
 

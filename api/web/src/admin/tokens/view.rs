@@ -1,4 +1,4 @@
-//! The list of tokens.
+//! Renders the token list.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;

@@ -96,7 +96,7 @@ impl UserPage<'_> {
                 "Das Handy oder der Schlüssel wurde nie gekoppelt. Rollen Sie das Token erneut aus.",
             ),
             DiagnosisReason::TokenForbidden => {
-                ("A policy does not allow this token type.", "Eine Richtlinie verbietet diese Art von Token.")
+                ("This token type is blocked by a policy.", "Eine Richtlinie verbietet diese Art von Token.")
             }
             DiagnosisReason::OutOfScope => (
                 "The token’s scope does not allow this kind of login.",
@@ -108,7 +108,7 @@ impl UserPage<'_> {
             ),
             DiagnosisReason::NoToken => return self.no_token_text(language),
             DiagnosisReason::UserForbidden => (
-                "No policy with the action authorize applies to this user.",
+                "No policy with the “authorize” action applies to this user.",
                 "Für diesen Benutzer gilt keine Richtlinie mit der Aktion authorize.",
             ),
             DiagnosisReason::Forwarded => (
@@ -163,7 +163,7 @@ impl UserPage<'_> {
             ),
             LastLogin::WrongPin => (
                 "However, the last PIN or password was wrong.",
-                "Aber die letzte PIN oder das letzte Passwort war falsch.",
+                "Zuletzt war jedoch die PIN oder das Passwort falsch.",
             ),
             LastLogin::Other => (
                 "However, the last login was rejected or not completed. See below.",

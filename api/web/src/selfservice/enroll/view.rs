@@ -41,7 +41,7 @@ fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static 
         ),
         "stock" => (
             Icon::Token,
-            ["Hardware token", "A device that you were given"],
+            ["Hardware token", "A device issued to you"],
             ["Hardware-Token", "Ein Gerät, das Sie bekommen haben"],
         ),
         "sms" => (

@@ -5,7 +5,7 @@ use maud::html;
 use crate::components::audit_event::Event;
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 
-/// Renders the events, newest first. Their `serial` holds the token's display name.
+/// Renders the events, newest first. Each event's `serial` holds the token's display name.
 pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
     let language = viewer.language;
     let body = html! {

@@ -62,10 +62,10 @@ impl Home<'_> {
                 viewer.say("None of your sign-in methods is available. If the options below don’t help, contact your helpdesk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
             ),
             1 => (
-                say!(language, "You have one sign-in method, {name}", "Sie haben eine Methode zur Anmeldung"),
+                say!(language, "You have one sign-in method, {name}", "Sie haben nur eine Anmeldemethode"),
                 match self.enrollable_types {
                     [] => viewer.say("If you lose it, contact your helpdesk.", "Wenn Sie sie verlieren, wenden Sie sich an Ihren Helpdesk."),
-                    _ => viewer.say("Add a second one, so that a lost phone does not lock you out.", "Fügen Sie eine zweite hinzu, damit ein verlorenes Handy Sie nicht aussperrt."),
+                    _ => viewer.say("Add a second one so you aren’t locked out if you lose your phone.", "Fügen Sie eine zweite hinzu, für den Fall, dass Sie Ihr Handy verlieren."),
                 },
             ),
             _ => (
@@ -114,7 +114,7 @@ impl Home<'_> {
         );
         let pin = label(
             ["Change my PIN", "Meine PIN ändern"],
-            ["The PIN you enter before the code", "Was Sie vor dem Code eingeben"],
+            ["The PIN you enter before the code", "Wird vor dem Code eingegeben"],
         );
         let history = label(
             ["Recent activity", "Letzte Aktivitäten"],

@@ -81,7 +81,7 @@ impl SecondStep<'_> {
             true => viewer
                 .say(
                     "This change requires your second factor.",
-                    "Für diese Änderung brauchen wir Ihren zweiten Faktor.",
+                    "Für diese Änderung ist Ihr zweiter Faktor nötig.",
                 )
                 .to_owned(),
             false => say!(

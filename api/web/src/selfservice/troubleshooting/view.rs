@@ -27,7 +27,7 @@ pub(crate) fn lost_phone_page(viewer: Viewer<'_>, methods: &[TokenCard]) -> Port
     };
     let lead = viewer.say(
         "No one will be able to sign in with it, and you will be signed out of this portal on all other devices.",
-        "Danach kann sich niemand mehr damit anmelden, und Sie werden auf allen anderen Geräten von diesen Seiten abgemeldet.",
+        "Danach kann sich niemand mehr damit anmelden, und Sie werden auf allen anderen Geräten vom Portal abgemeldet.",
     );
     PortalPage::new(
         Layout::Task,

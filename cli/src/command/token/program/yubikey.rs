@@ -18,10 +18,10 @@ pub(in crate::command::token) const EXAMPLES: &str = "Examples:
 The selected slot is overwritten. If programming fails, the token stays disabled and you can program the \
 key again.";
 
-/// The characters that a YubiKey types the same on every keyboard layout.
+/// The modhex alphabet, which YubiKey devices use to be independent of the keyboard layout.
 const MODHEX: &str = "cbdefghijklnrtuv";
 const BASE32: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-/// The longest public identity in modhex characters.
+/// Maximum length of the public ID, in modhex characters.
 const PREFIX_MAX: usize = 32;
 
 /// The kind of credential to program into a slot.

@@ -15,7 +15,7 @@ use crate::test_servers::gateway::{FaultyProxy, NO_FAULTS, ResponseFaults};
 use crate::test_servers::slapd::{SERVICE, Slapd, parameters};
 use crate::test_servers::support::{keyring, resolver};
 
-/// The time to connect and bind when a resolver has a single server.
+/// Timeout for connecting and binding when a resolver has a single server.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2400);
 
 fn connector(changes: &[(&str, &str)]) -> Connector {
@@ -41,7 +41,7 @@ async fn bind_with_clock(
     clock.run_while(runs, bind_tracking_address(connector, addresses, time, &current)).await
 }
 
-/// Like [`bind`]. Keeps the address of the newest attempt in `current` until an attempt ends.
+/// Like [`bind`], but stores the most recently tried address in `current` until an attempt finishes.
 async fn bind_tracking_address(
     connector: &Connector,
     addresses: &[SocketAddr],
@@ -153,7 +153,7 @@ async fn refused_address_does_not_shorten_timeout_of_slow_address() {
 async fn reports_the_most_informative_error() {
     let slapd = Slapd::start(0, 1, true);
     let connector = || connector(&[("EnforceTLS", "True"), ("CACERTIFICATE", &slapd.certificate)]);
-    // The certificate is for another name.
+    // The certificate is for a different host name.
     let (wrong, refused, dead) = (local(slapd.port), local(free_ports(1)), blackhole_address().await);
     let clock = Clock::stop();
     for (addresses, expected) in [

@@ -12,7 +12,7 @@ use crate::txn::{Dependency, Outcome};
 const SEED: &str = "3132333435363738393031323334353637383930";
 const OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
-/// Returns a cluster under key 1 with an administrator and a token with a PIN, on a node that holds keys 1 and 2.
+/// Returns a cluster with an administrator and a PIN-protected token. Key 1 is active; the node also holds key 2.
 fn cluster() -> TestState {
     let mut state = TestState::with_users();
     state.run(&Bootstrap::default()).unwrap();
@@ -76,7 +76,7 @@ fn old_key_is_not_needed_after_rotation() {
     assert!(check(&mut state, &format!("1234{}", OTPS[1])), "must work before re-encryption");
 
     let done = reseal_all(&mut state);
-    // The seed, the administrator's password, the signing keys of sessions and of the audit log.
+    // The seed, the administrator's password, and the session and audit log signing keys.
     assert_eq!(done, ResealCounts { done: 4, unreadable: 0 });
     let after = ClusterKeyUsage::of(&state);
     assert_eq!(after.required_keys().collect::<Vec<_>>(), [KeyId(2)]);
@@ -113,7 +113,7 @@ fn second_rotation_keeps_both_old_pin_keys() {
     assert!(check(&mut state, &format!("1234{}", OTPS[0])));
 }
 
-/// The property that allows removing the old key: nothing is sealed under it once the switch is committed.
+/// Nothing is encrypted with the old key after the switch commits, which is what makes it safe to remove.
 #[test]
 fn secret_write_conflicts_with_key_switch() {
     let mut state = cluster();

@@ -62,7 +62,7 @@ pub enum RealmOrigin {
     Explicit,
 }
 
-/// Collects the origin of token realms from audit rows.
+/// Determines from audit rows how each token got its realms.
 #[derive(Clone, Debug, Default)]
 pub struct RealmEvidence {
     serials: BTreeSet<Serial>,
@@ -197,7 +197,7 @@ impl Request for FixTokenRealms {
 }
 
 /// Hint for tokens that stay in several realms.
-const SET_REALMS_HINT: &str = "choose with `tessera token set-realms`";
+const SET_REALMS_HINT: &str = "set its realms with `tessera token set-realms`";
 
 /// Returns true if the realm's policies accept users who have no token there, with or without their password.
 fn accepts_tokenless_users(policies: &PolicySet, realm: &RealmName) -> bool {

@@ -18,7 +18,6 @@ static NO_OPTIONS: BTreeMap<String, String> = BTreeMap::new();
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoginInput<'a> {
-    /// Entry point, user and caller.
     pub(crate) auth: AuthContext<'a>,
     pub(crate) submitted: &'a SecretText,
     /// Whether to report the PIN and OTP lengths.

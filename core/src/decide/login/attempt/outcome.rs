@@ -359,7 +359,7 @@ fn audit_tokens(
     None
 }
 
-/// Appends an outcome other than a failure to the audit row's `action_detail`; see [`Context::note_failure`].
+/// Appends a non-failure outcome to the audit row's `action_detail`; see [`Context::note_failure`].
 pub(crate) fn append_audit_detail(cx: &mut Context<'_>, text: &str) {
     let before = &cx.audit.action_detail;
     cx.audit.action_detail = if before.is_empty() { text.into() } else { format!("{before}{text}").into() };

@@ -1,4 +1,4 @@
-//! The state of one token during and after its check. The parent module has the table of results.
+//! The state of one token during and after its check. See the parent module for the possible results.
 
 use std::sync::Arc;
 
@@ -86,7 +86,7 @@ impl CandidateToken<'_> {
 
 /// The reason a token check ended early.
 pub(super) enum Interruption {
-    /// The whole request stops.
+    /// Aborts the whole request.
     Stop(Stop),
     /// This token is skipped.
     Token(TokenError),

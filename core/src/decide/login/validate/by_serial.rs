@@ -72,7 +72,7 @@ fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
         Continue(())
     });
     if visited > WILDCARD_SCAN_MAX {
-        cx.note("the wildcard covers too many tokens");
+        cx.note("the wildcard matches too many tokens");
     }
     serials
 }

@@ -13,7 +13,7 @@ pub const EXPIRY_WARNING_DAYS: i64 = 30;
 pub const BACKUP_DAYS_MAX: u64 = 7;
 const DAY_SECONDS: u64 = 86_400;
 
-/// When the certificates that a node uses expire; `None` if it has no such certificate or does not report it.
+/// Expiry times of a node's certificates. A field is `None` if the certificate is absent or not reported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CertificateExpiry {
     pub ca: Option<UnixMillis>,
@@ -39,7 +39,7 @@ pub struct ClusterFacts {
     pub nodes: Vec<NodeFacts>,
     /// Number of additional voters that can fail without losing quorum.
     pub spare_voters: usize,
-    /// The last backup in the audit log.
+    /// Time of the most recent backup recorded in the audit log.
     pub last_backup: Option<UnixMillis>,
 }
 

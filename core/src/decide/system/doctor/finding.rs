@@ -18,9 +18,9 @@ pub enum Severity {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
-    /// The setting `PassOnUserNotFound` is on.
+    /// The `PassOnUserNotFound` setting is enabled.
     PassOnUserNotFound,
-    /// The setting `PassOnUserNoToken` is on.
+    /// The `PassOnUserNoToken` setting is enabled.
     PassOnUserNoToken,
     Policy {
         name: PolicyName,
@@ -58,7 +58,7 @@ pub enum Finding {
     UnlimitedPairing(Tokens),
     /// Users have static password tokens that never expire.
     StaticTokens(Tokens),
-    /// Clients reach these nodes by plain HTTP.
+    /// Clients reach these nodes over plain HTTP.
     PlainHttp {
         nodes: Vec<u64>,
         /// Whether all of them have a loopback address in their URL.
@@ -71,9 +71,9 @@ pub enum Finding {
         /// Whole days until expiry, negative once expired.
         days_left: i64,
     },
-    /// The last backup is too old; `None` if the audit log has none.
+    /// There is no recent backup. Holds the time of the last one in the audit log, if any.
     NoRecentBackup(Option<UnixMillis>),
-    /// One more voter failure would lose quorum.
+    /// The cluster would lose quorum if one more voter failed.
     NoSpareVoter {
         voters: usize,
         unreachable: Vec<u64>,
@@ -91,21 +91,21 @@ pub enum PolicyRisk {
     PassOnNoToken,
     Autoenrollment,
     AutoassignmentWithoutPassword,
-    /// `mfa_passOnNoToken`.
+    /// The policy enables `mfa_passOnNoToken`.
     SelfservicePassOnNoToken,
     /// The policy allows self-service enrollment or assignment without `mfa_login`.
     EnrollmentWithoutMfa {
         /// A suggested name for the missing policy.
         new_policy: PolicyName,
     },
-    /// `fresh_factor=0`.
+    /// The policy disables step-up authentication with `fresh_factor=0`.
     FreshFactorOff {
         /// Whether signing in to the self-service portal needs a second factor.
         has_mfa_login: bool,
     },
-    /// `enrollSPASS` or `enrollPW`.
+    /// The policy lets users enroll static passwords (`enrollSPASS` or `enrollPW`).
     StaticEnrollment,
-    /// `partition`.
+    /// The policy sets the `partition` action.
     SharedPairingKey,
 }
 
@@ -230,8 +230,8 @@ impl Finding {
 }
 
 impl PolicyRisk {
-    /// Issuing a first token based on a password is only a warning, because the exposure ends once the user has a
-    /// token. Allowing logins without a token is serious, because it never ends.
+    /// Password-only enrollment of a first token is just a warning, because the exposure ends once the user has a
+    /// token. Allowing logins without a token is serious, because that exposure is permanent.
     const fn is_serious(&self) -> bool {
         match self {
             Self::PassOnNoToken | Self::AutoassignmentWithoutPassword | Self::StaticEnrollment => true,

@@ -1,4 +1,4 @@
-//! Compare-and-swap updates of a policy. They also fail if no administrator would be left who can edit policies.
+//! Compare-and-swap policy updates. An update also fails if it would leave no administrator able to edit policies.
 
 use std::sync::Arc;
 

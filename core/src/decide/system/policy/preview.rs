@@ -311,7 +311,7 @@ mod tests {
     use crate::record::Key;
     use crate::test_state::TestState;
 
-    /// H1 and H2 belong to alice, H3 to bob, G1 to carol of the realm `lab`.
+    /// H1 and H2 belong to alice, H3 to bob, and G1 to carol in realm `lab`.
     fn state() -> TestState {
         let mut state = as_root();
         for (serial, owner, realms) in [

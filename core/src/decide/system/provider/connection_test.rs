@@ -19,7 +19,6 @@ const TEST_TEXT: &str = "Test of the message provider: <otp>";
 
 #[derive(Clone, Debug, Default)]
 pub struct TestProvider {
-    /// `type` and `name`.
     pub params: ProviderParams,
     /// The recipient of the test message. If `None`, nothing is sent.
     pub to: Option<String>,

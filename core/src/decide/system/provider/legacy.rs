@@ -1,4 +1,4 @@
-//! The provider `imported_default`, from when LinOTP had only one SMS and one email provider.
+//! The `imported_default` provider, which dates from when LinOTP had only one SMS and one email provider.
 //!
 //! Older scripts set its class through `SMSProvider` or `EmailProvider`, and its configuration through
 //! `SMSProviderConfig` or `EmailProviderConfig`.

@@ -27,14 +27,14 @@ pub(super) enum LinkScope {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SignOutSummary {
-    /// The number of sessions in the portal and at `/userservice`.
+    /// The number of portal and `/userservice` sessions.
     pub sessions: u32,
     pub links: u32,
     /// Whether the user's admin sessions were also ended.
     pub administrator: bool,
 }
 
-/// Ends all sessions of these users, except the session that makes the request.
+/// Ends all of these users' sessions, except the caller's own.
 pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScope) -> SignOutSummary {
     let mut ended = SignOutSummary { administrator: sign_out(cx, users), ..SignOutSummary::default() };
     let own_session = cx.session.clone();

@@ -27,7 +27,7 @@ const CREDENTIAL_KEYS: [&str; 11] = [
 pub(super) enum RevocationKind {
     /// The device is no longer trusted: the token is removed, disabled or unpaired, or has a new secret.
     Device,
-    /// The token was taken from its owner, entirely or in one realm.
+    /// The owner lost access to the token, either entirely or in one realm.
     Ownership,
 }
 
@@ -61,7 +61,7 @@ fn has_new_seed(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &Tok
     !open(old).zip(after.seed.as_ref().and_then(open)).is_some_and(|(old, new)| constant_time_eq(&old, &new))
 }
 
-/// Returns true if the token stops working in some realm. A token without realms works in all realms of its owner.
+/// Returns true if the token stops working in some realm. A token without realms works in all of its owner's realms.
 fn leaves_realm(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> bool {
     let Some(owner) = &before.owner else { return false };
     if before.realms == after.realms || after.realms.is_empty() {

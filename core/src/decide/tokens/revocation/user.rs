@@ -42,7 +42,7 @@ impl Request for EndSessions {
             UserResolution::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
         };
         if user.is_administrator() && format_level(cx) < GUARDS_LEVEL {
-            let text = "the sessions of administrators can be ended once all nodes run this version";
+            let text = "administrator sessions can only be revoked once all nodes run this version";
             return Err(Refusal::Other(text.to_owned()).into());
         }
         let ended = end_all(cx, &user, LinkScope::UserCreated)?;

@@ -1,4 +1,4 @@
-//! The filters of the token list.
+//! Token list filters.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::user::{RealmName, ResolverSpec, Serial};
 use crate::user_input::composed;
 use crate::wildcard::matches_ignore_case;
 
-/// Shown as the login of an owner who no longer exists; also a value of the owner filter.
+/// Placeholder login for an owner who no longer exists. Also accepted as an owner filter.
 pub(crate) const NO_USER_INFO: &str = "/:no user info:/";
 
 /// The realm filter. A token passes if any part matches.
@@ -247,7 +247,7 @@ impl OwnerFilter {
     }
 }
 
-/// Returns the tokens of a user in one realm, or in all realms with `realm=*`; nothing for an unknown user.
+/// Returns a user's tokens in one realm, or in all realms if `realm=*`. The list is empty for an unknown user.
 fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>, Stop> {
     if params.realm() != Some("*") {
         return Ok(identify(cx, params)?.known()?.map(|user| tokens_of(cx, &user)).unwrap_or_default());

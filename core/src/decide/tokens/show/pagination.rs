@@ -1,4 +1,4 @@
-//! Pages of the token list.
+//! Token list pagination.
 
 use std::ops::Range;
 

@@ -59,7 +59,7 @@ pub struct TokenRow {
     pub last_match_at: Option<UnixMillis>,
     /// `LinOtp.RealmNames`.
     pub realms: Vec<RealmName>,
-    /// `User.…`.
+    /// The `User.*` fields.
     pub user: RowUser,
     pub group: TokenGroup,
 }
@@ -103,8 +103,7 @@ impl InfoView {
         Self(info)
     }
 
-    /// Returns the JSON text as LinOTP prints it, with a line break after each member; empty if there is no
-    /// information.
+    /// Formats the info as LinOTP does: JSON with one member per line, or an empty string if there are no entries.
     #[must_use]
     pub fn text(&self) -> String {
         if self.0.is_empty() {
@@ -115,7 +114,7 @@ impl InfoView {
         format!("{{\n{}\n}}", members.join(",\n"))
     }
 
-    /// Returns the JSON object, with the validity period in ISO 8601 without zone (`tokeninfo_format=json`).
+    /// Returns the JSON object, with the validity period in ISO 8601 without a time zone (`tokeninfo_format=json`).
     #[must_use]
     pub fn object(&self) -> serde_json::Map<String, serde_json::Value> {
         self.0.iter().map(|(key, value)| (key.to_string(), to_json_value(key, value))).collect()

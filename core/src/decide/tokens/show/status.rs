@@ -73,7 +73,7 @@ const fn has_counter(token_type: TokenType) -> bool {
     )
 }
 
-/// How many tokens have each state, in the order of [`TokenGroup::ALL`].
+/// Token counts by state, in [`TokenGroup::ALL`] order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GroupCounts(pub [u64; 6]);
 

@@ -316,7 +316,7 @@ fn many_owners_cost_one_query_per_resolver() {
     assert_eq!(state.questions.len(), 1);
 }
 
-/// The text is what Python's `json.dumps(info, indent=0)` prints.
+/// The output matches Python's `json.dumps(info, indent=0)`.
 #[test]
 fn token_info_combines_settings_and_usage() {
     let mut state = state();

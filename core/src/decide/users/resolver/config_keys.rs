@@ -102,14 +102,14 @@ impl ResolverField {
     /// Returns the resolver's current definition, including fields written earlier in this request.
     fn definition(&self, cx: &mut Context<'_>) -> Result<Option<Arc<ResolverV1>>, Stop> {
         if self.name.as_str() == LOCAL_ADMIN_RESOLVER {
-            return Err(self.refusal("the resolver of the local administrators cannot be changed"));
+            return Err(self.refusal("the resolver for local administrators cannot be changed"));
         }
         match cx.view.get(&Key::Resolver(self.name.clone())) {
             Some(Record::Resolver(stored)) if stored.readonly => {
                 Err(self.refusal("a managed resolver can only be renamed"))
             }
             Some(Record::Resolver(stored)) if stored.kind != self.kind => {
-                Err(self.refusal("a resolver of another type has this name"))
+                Err(self.refusal("name is used by a resolver of another type"))
             }
             Some(Record::Resolver(stored)) => Ok(Some(stored)),
             Some(_) | None => Ok(None),

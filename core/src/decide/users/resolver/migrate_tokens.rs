@@ -16,8 +16,7 @@ use crate::record::IndexKey;
 use crate::resolver_name::{is_local_admins, name_of};
 use crate::user::{ResolverName, ResolverSpec, Serial, UserId};
 
-/// Maximum number of tokens rewritten in one transaction. Each takes about 330 bytes, and a transaction is limited to 4
-/// MB.
+/// Maximum number of tokens rewritten per transaction. Each takes about 330 bytes of the 4 MB transaction limit.
 const TOKENS_MAX: usize = 10_000;
 
 /// Maps old user IDs to new ones.
@@ -113,7 +112,7 @@ pub struct MigrationSummary {
     pub to: ResolverView,
     /// Number of tokens reassigned.
     pub tokens: usize,
-    /// Number of tokens that the source resolver had.
+    /// Number of tokens in the source resolver before the migration.
     pub total: usize,
 }
 
@@ -128,7 +127,7 @@ impl Request for MigrateResolver {
         let (from, from_view) = find_resolver(cx, self.from.as_deref(), "from")?;
         let (to, to_view) = find_resolver(cx, self.to.as_deref(), "to")?;
         if from.spec == to.spec {
-            return Err(Refusal::Other("the two resolvers are the same".to_owned()).into());
+            return Err(Refusal::Other("source and target must differ".to_owned()).into());
         }
         let ids = map_user_ids(cx, &from, &to)?;
         let MoveCounts { tokens, total: scanned } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
@@ -147,7 +146,7 @@ fn find_resolver(
     parameter: &str,
 ) -> Result<(ResolverRef, ResolverView), Stop> {
     let Some(name) = name.filter(|name| !name.is_empty()) else {
-        return Err(Refusal::Other(format!("the parameter '{parameter}' is missing")).into());
+        return Err(Refusal::Other(format!("the '{parameter}' parameter is missing")).into());
     };
     let configuration = cx.view.configuration();
     let key = ResolverName::from(name);

@@ -1,4 +1,4 @@
-//! `system/setResolver`: creates, changes and renames definitions.
+//! `system/setResolver`: creates, updates and renames resolvers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,11 +21,11 @@ use crate::user::{ResolverName, ResolverSpec};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetResolver {
     pub name: Option<String>,
-    /// `type`.
+    /// The `type` parameter.
     pub kind: Option<String>,
     /// Absent or empty to create a resolver, equal to `name` to update it, or its old name to rename it.
     pub previous_name: Option<String>,
-    /// `readonly`: marks a managed resolver; empty is ignored.
+    /// Marks the resolver as managed. An empty value is ignored.
     pub readonly: Option<String>,
     /// The remaining parameters. Unknown ones are ignored.
     pub parameters: BTreeMap<String, String>,

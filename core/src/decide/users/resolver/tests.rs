@@ -287,7 +287,7 @@ fn parses_all_spec_formats() {
     }
 }
 
-/// Parameters with their new values; `None` for those that are not sent.
+/// Parameter overrides. `None` omits the parameter from the request.
 type Changes<'a> = &'a [(&'a str, Option<&'a str>)];
 
 /// Returns an LDAP resolver as LinOTP's web interface sends it.

@@ -25,7 +25,7 @@ const SUNDAY: u64 = 7;
 
 const UNITS: [Unit; 6] = [
     Unit { name: "minute", min: 0, max: 59, rule: "must be 0 to 59" },
-    Unit { name: "hour", min: 0, max: 23, rule: "must be 0 to 23, and 22-6 spans midnight" },
+    Unit { name: "hour", min: 0, max: 23, rule: "must be 0 to 23 (22-6 spans midnight)" },
     Unit { name: "day of the month", min: 1, max: 31, rule: "must be 1 to 31" },
     Unit { name: "month", min: 1, max: 12, rule: "must be 1 to 12" },
     Unit { name: "day of the week", min: 0, max: 6, rule: "must be 0 (Sunday) to 6, or 7 for Sunday" },

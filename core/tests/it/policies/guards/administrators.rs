@@ -1,4 +1,4 @@
-//! Administrators are checked against their own tokens, and no policy for users applies.
+//! Administrators are checked against their own tokens, and end-user policies do not apply.
 
 use super::*;
 use crate::policies::site::{O, answer, pin_and_otp, request};

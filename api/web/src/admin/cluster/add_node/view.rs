@@ -27,7 +27,7 @@ impl HostForm<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let label = language.say("Hostname or IP address", "Hostname oder IP-Adresse");
         let help = language.say(
-            "The address at which the other nodes reach the new one, such as otp4.example.com",
+            "The address that other nodes use to reach the new node, such as otp4.example.com",
             "Die Adresse, unter der die anderen Knoten den neuen erreichen, etwa otp4.example.com",
         );
         let input = html! {
@@ -174,7 +174,7 @@ impl NewNode<'_> {
                     ))
                     (step(
                         language.say("On the new host: start Tessera and join the cluster", "Auf dem neuen Host: Tessera starten und dem Cluster beitreten"),
-                        language.say("The join token is single-use and will not be shown again.", "Das Token gilt einmal und wird nur jetzt angezeigt."),
+                        language.say("The join token is single-use and will not be shown again.", "Das Einmal-Token wird nicht erneut angezeigt."),
                         &self.start_commands(),
                     ))
                 }

@@ -164,7 +164,7 @@ impl Load {
             None => say!(
                 language,
                 "Logins on node {node} only, since startup.",
-                "Anmeldungen nur an Knoten {node}, seit er gestartet wurde."
+                "Anmeldungen nur an Knoten {node}, seit dem letzten Start."
             ),
             Some(seconds @ ..=119) => say!(
                 language,

@@ -163,7 +163,7 @@ impl Removal {
                 let unreachable = node_list(language, unreachable);
                 say!(
                     language,
-                    "Removing this node now would lose the quorum. Start {unreachable} first.",
+                    "Removing this node now would break quorum. Start {unreachable} first.",
                     "Ohne diesen Knoten ginge das Quorum verloren. Starten Sie zuerst {unreachable}."
                 )
             }
@@ -181,11 +181,11 @@ pub(crate) struct JoiningNode {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
-    /// Has an unused join token that expires at this time.
+    /// The node has not used its join token yet. Holds the token's expiry time.
     Invited(Timestamp),
     /// An initial member that has not connected yet.
     Expected,
-    /// Has received this percentage of the data.
+    /// The node is catching up. Holds its progress as a percentage.
     Syncing(u64),
 }
 

@@ -93,8 +93,7 @@ async fn preview(
     })
 }
 
-/// Imports the file and returns the number of policies changed. Fails if no administrator would be left who can edit
-/// policies.
+/// Imports the file and returns the number of policies changed. Fails if no administrator could then edit policies.
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true };
     let preview = call.run_as("system/importPolicy", request.clone()).await?;

@@ -1,4 +1,4 @@
-//! The settings that protect logins.
+//! Login security settings.
 
 use super::{Group, POSITIVE, SettingType, setting};
 
@@ -45,14 +45,14 @@ pub(crate) const SECURITY: Group = Group {
             POSITIVE,
             "10",
             ["Maximum unconfirmed push prompts", "Limit für unbestätigte Push-Anfragen"],
-            ["Per user, within 15 minutes.", "Je Benutzer in 15 Minuten."],
+            ["Per user, per 15 minutes.", "Je Benutzer in 15 Minuten."],
         ),
         setting(
             "security.max_messages",
             POSITIVE,
             "10",
             ["Maximum unanswered SMS, emails and calls", "Limit für unbeantwortete SMS, E-Mails und Anrufe"],
-            ["Per user, within an hour.", "Je Benutzer in einer Stunde."],
+            ["Per user, per hour.", "Pro Benutzer und Stunde."],
         ),
         setting(
             "security.max_open_challenges",

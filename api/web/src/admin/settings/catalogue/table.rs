@@ -54,7 +54,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 ]),
                 "False",
                 ["Record each token’s last login", "Letzte Anmeldung je Token speichern"],
-                ["Adds a column to the token list.", "Die Liste der Token hat dann eine Spalte dafür."],
+                ["Adds a column to the token list.", "Fügt der Token-Liste eine Spalte hinzu."],
             ),
             setting(
                 "PassOnUserNoToken",
@@ -224,7 +224,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 "10",
                 ["Look-ahead window", "Zählerfenster"],
                 [
-                    "How many unused codes a login may skip. Applies to new tokens.",
+                    "Number of unused codes that can be skipped. Applies to new tokens.",
                     "So viele unbenutzte Codes darf eine Anmeldung überspringen. Gilt für neue Token.",
                 ],
             ),
@@ -234,7 +234,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 "1000",
                 ["Resync window", "Sync-Fenster"],
                 [
-                    "How many codes a resync searches. Applies to new tokens.",
+                    "Number of codes checked during a resync. Applies to new tokens.",
                     "So viele Codes werden beim Synchronisieren durchsucht. Gilt für neue Token.",
                 ],
             ),
@@ -450,7 +450,7 @@ pub(crate) const GROUPS: [Group; 14] = [
         id: "time",
         names: ["Time and language", "Zeit und Sprache"],
         description: [
-            "Each administrator selects a language at the bottom of the navigation.",
+            "Administrators choose their own language at the bottom of the sidebar.",
             "Die Sprache wählen Sie unten in der Navigation.",
         ],
         settings: &[setting(
@@ -560,7 +560,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 SettingType::Switch,
                 "False",
                 ["Reject policies with unknown actions", "Richtlinien mit unbekannten Aktionen ablehnen"],
-                ["Helps to catch typos.", "Hilft, Tippfehler zu erkennen."],
+                ["Helps catch typos.", "Hilft, Tippfehler zu erkennen."],
             ),
             setting(
                 "linotpGetotp.active",
@@ -618,7 +618,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 "",
                 ["Preferred leader zone", "Bevorzugte Zone des Leaders"],
                 [
-                    "Leadership moves to a healthy voter with this node.zone. Empty: no preference.",
+                    "Leadership moves to a healthy voter with this node.zone. Leave empty for any zone.",
                     "Ein fehlerfreier Knoten mit dieser node.zone wird Leader. Leer: keine Vorgabe.",
                 ],
             ),

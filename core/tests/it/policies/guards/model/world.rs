@@ -134,7 +134,7 @@ impl World {
         self.log(format!("unavailable: {down:?}"));
     }
 
-    /// Picks a random address and station for a check. The owner and the thief may share them.
+    /// Picks a random address and Calling-Station-Id for a check. The owner and the thief may share them.
     pub(super) fn with_random_source(&mut self, check: Check) -> Check {
         let client = self.pick(&["192.0.2.1", "192.0.2.1", "192.0.2.1", "198.51.100.7"]);
         self.site.from(client);

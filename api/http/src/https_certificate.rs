@@ -1,0 +1,122 @@
+//! Loads the HTTPS certificates, selects one by host name, and replaces the public one after a renewal.
+
+use std::sync::{Arc, PoisonError, RwLock};
+
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::{ClientHello, ResolvesServerCert, VerifierBuilderError, WebPkiClientVerifier};
+use rustls::sign::CertifiedKey;
+use rustls::{RootCertStore, ServerConfig};
+use tokio_rustls::TlsAcceptor;
+
+/// The HTTP server's certificates, shared between clones.
+#[derive(Clone)]
+pub struct Tls {
+    pub(crate) acceptor: TlsAcceptor,
+    certificates: Arc<Certificates>,
+}
+
+impl std::fmt::Debug for Tls {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Tls")
+    }
+}
+
+#[derive(Debug)]
+struct Certificates {
+    public: RwLock<Arc<CertifiedKey>>,
+    /// The certificate for internal clients, and the SNI host names that select it.
+    internal: Option<(Vec<String>, Arc<CertifiedKey>)>,
+}
+
+impl ResolvesServerCert for Certificates {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let requested = hello.server_name().unwrap_or_default();
+        let internal = self.internal.as_ref();
+        match internal.filter(|(hosts, _)| hosts.iter().any(|host| host.eq_ignore_ascii_case(requested))) {
+            Some((_, key)) => Some(key.clone()),
+            None => Some(self.public.read().unwrap_or_else(PoisonError::into_inner).clone()),
+        }
+    }
+}
+
+/// A PEM-encoded certificate chain and private key.
+#[derive(Clone, Copy)]
+pub struct Pem<'a> {
+    pub certificates: &'a [u8],
+    pub private_key: &'a [u8],
+}
+
+impl std::fmt::Debug for Pem<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Pem")
+    }
+}
+
+impl Pem<'_> {
+    fn key(self) -> Result<Arc<CertifiedKey>, TlsError> {
+        let chain = CertificateDer::pem_slice_iter(self.certificates)
+            .collect::<Result<Vec<_>, _>>()
+            .map_err(TlsError::Certificate)?;
+        let key = PrivateKeyDer::from_pem_slice(self.private_key).map_err(TlsError::Key)?;
+        Ok(Arc::new(CertifiedKey::from_der(chain, key, &rustls::crypto::ring::default_provider())?))
+    }
+}
+
+/// The certificate or key cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum TlsError {
+    #[error("the certificate chain is not valid PEM")]
+    Certificate(#[source] rustls::pki_types::pem::Error),
+    #[error("the private key is not valid PEM")]
+    Key(#[source] rustls::pki_types::pem::Error),
+    /// The certificate and key do not match, or use an unsupported algorithm.
+    #[error("failed to load the certificate and private key")]
+    Unusable(#[from] rustls::Error),
+    /// There is no usable CA for client certificates.
+    #[error("failed to load the client CA certificates")]
+    ClientCa(#[from] VerifierBuilderError),
+}
+
+impl Tls {
+    /// Presents `public` unless the client requests one of the `internal` host names.
+    ///
+    /// # Errors
+    /// If a certificate or key cannot be read, or they do not match.
+    pub fn new(public: Pem<'_>, internal: Option<(Vec<String>, Pem<'_>)>) -> Result<Self, TlsError> {
+        let internal = match internal {
+            Some((hosts, pem)) => Some((hosts, pem.key()?)),
+            None => None,
+        };
+        let certificates = Arc::new(Certificates { public: RwLock::new(public.key()?), internal });
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let mut config = ServerConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_cert_resolver(certificates.clone());
+        config.alpn_protocols = vec![b"http/1.1".to_vec()];
+        Ok(Self { acceptor: TlsAcceptor::from(Arc::new(config)), certificates })
+    }
+
+    /// Returns an acceptor with the same certificates that requires a client certificate from one of these CAs.
+    pub fn with_client_auth(&self, client_cas: RootCertStore) -> Result<TlsAcceptor, TlsError> {
+        let provider = self.acceptor.config().crypto_provider();
+        let verifier =
+            WebPkiClientVerifier::builder_with_provider(Arc::new(client_cas), provider.clone()).build()?;
+        let config = ServerConfig::builder_with_provider(provider.clone())
+            .with_safe_default_protocol_versions()?
+            .with_client_cert_verifier(verifier)
+            .with_cert_resolver(self.certificates.clone());
+        Ok(TlsAcceptor::from(Arc::new(config)))
+    }
+
+    /// Replaces the public certificate, for example after a renewal.
+    ///
+    /// # Errors
+    /// Fails like [`Self::new`], leaving the previous certificate in use.
+    pub fn renew(&self, public: Pem<'_>) -> Result<(), TlsError> {
+        let key = public.key()?;
+        *self.certificates.public.write().unwrap_or_else(PoisonError::into_inner) = key;
+        Ok(())
+    }
+}

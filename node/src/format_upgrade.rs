@@ -1,0 +1,25 @@
+//! Raises the cluster's format level after a rolling upgrade.
+
+use std::time::Duration;
+
+use tessera_core::decide::system::maintenance::RaiseFormatLevel;
+
+use crate::node::Node;
+
+const LEVEL_INTERVAL: Duration = Duration::from_secs(10);
+
+/// On the leader, raises the format level as soon as all members support a higher one.
+pub(crate) async fn raise_level(node: Node) {
+    loop {
+        tokio::time::sleep(LEVEL_INTERVAL).await;
+        if !node.is_leader() {
+            continue;
+        }
+        let Some(level) = node.store().available_format_upgrade().await else { continue };
+        match node.run_internal("format-level", RaiseFormatLevel { level }).await {
+            Ok(Ok(())) => tracing::info!(level, "raised the format level, which all members now support"),
+            Ok(Err(refusal)) => tracing::debug!(error = %refusal, "failed to raise the format level"),
+            Err(error) => tracing::debug!(error = %error, "failed to raise the format level"),
+        }
+    }
+}
