@@ -244,7 +244,7 @@ impl Summary {
     }
 
     pub fn reply(&self, form: &ImportReplyFormat, dry_run: bool) -> Reply {
-        let verb = if dry_run { "can be" } else { "were" };
+        let (verb, negated) = if dry_run { ("can be", "cannot") } else { ("were", "were not") };
         let name = if let ImportReplyFormat::Xml(name) = form { format!(" '{name}'") } else { String::new() };
         let mut message = format!("{} tokens {verb} imported from the file{name}", self.imported);
         if self.unchanged > 0 {
@@ -253,7 +253,7 @@ impl Summary {
         if !self.failed.is_empty() {
             let named: Vec<String> =
                 self.failed.iter().take(LISTED_FAILURES_MAX).map(ToString::to_string).collect();
-            message.push_str(&format!("; {} {verb} not: {}", self.failed.len(), named.join("; ")));
+            message.push_str(&format!("; {} {negated}: {}", self.failed.len(), named.join("; ")));
         }
         let mut options = vec![("imported", self.imported.to_string())];
         if !self.failed.is_empty() {

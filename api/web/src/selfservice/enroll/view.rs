@@ -229,7 +229,7 @@ impl ScanPage<'_> {
             }
             p.soft.small.after {
                 (viewer.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
-                @if self.replaces { " " (viewer.say("Your old phone will then stop working for sign-in.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
+                @if self.replaces { " " (viewer.say("After that, you cannot sign in with your old phone.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
             }
         };
         let title = if self.replaces {
