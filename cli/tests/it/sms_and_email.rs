@@ -78,7 +78,7 @@ async fn sms_policies_apply_across_nodes() {
         .await;
     let response = env.post(2, "/system/delProvider", &[("type", "sms"), ("name", "gateway")]).await.unwrap();
     assert_eq!(response["result"]["value"], false);
-    assert!(response["detail"]["message"].as_str().unwrap().contains("policies P"), "{response}");
+    assert!(response["detail"]["message"].as_str().unwrap().contains("policies: P"), "{response}");
 
     // The resolver has no number for the user, so the token's number is used.
     assert_eq!(env.trigger(&[], &file).await.1, format!("555:Code {} of S1", OTPS[3]));
