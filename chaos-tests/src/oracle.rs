@@ -96,8 +96,9 @@ fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
         TokenKind::Hotp => 0,
         TokenKind::Totp => time_step().saturating_sub(UNIQUE_OTP_RANGE / 2),
     };
-    let values: Vec<u32> =
-        (first..first.saturating_add(UNIQUE_OTP_RANGE)).map(|counter| hotp(key, counter)).collect();
+    // A long run uses more counters: up to about one per second and token.
+    let count = UNIQUE_OTP_RANGE.saturating_add(crate::environment::number("TESSERA_CHAOS_SECONDS", 0));
+    let values: Vec<u32> = (first..first.saturating_add(count)).map(|counter| hotp(key, counter)).collect();
     values
         .iter()
         .enumerate()
