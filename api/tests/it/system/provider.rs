@@ -1,5 +1,6 @@
 //! Message providers and `/validate/smspin`.
 
+use std::io::Read;
 use std::net::{Shutdown, TcpListener};
 
 use serde_json::json;
@@ -14,6 +15,8 @@ fn broken_gateway() -> String {
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
+            // The client reports a different error if the connection closes before the request is sent.
+            stream.read_exact(&mut [0]).unwrap();
             // Closing a socket with unread data would send a TCP reset.
             stream.shutdown(Shutdown::Write).unwrap();
             std::io::copy(&mut stream, &mut std::io::sink()).ok();
