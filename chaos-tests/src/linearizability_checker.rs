@@ -8,7 +8,7 @@
 //!
 //! A request with an unknown outcome may have taken effect at any time after it was sent, or never.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use std::time::Duration;
 pub trait Specification {
     type State: Clone + Eq + Hash;
     /// A request and its response, if any.
-    type Operation;
+    type Operation: PartialEq;
 
     fn initial(&self) -> Self::State;
 
@@ -67,6 +67,9 @@ struct Search<'a, S: Specification> {
     /// For each call, the index of its invocation event. `answered_at` holds the index of its response event.
     sent_at: Vec<usize>,
     answered_at: Vec<usize>,
+    /// For each call with an unknown outcome, the previous identical one. Such calls are interchangeable, so trying
+    /// them only in the order they were sent avoids searching all their subsets.
+    previous_identical: HashMap<usize, usize>,
     linearized: Vec<u64>,
     state: S::State,
     seen: HashSet<(Vec<u64>, S::State)>,
@@ -97,7 +100,27 @@ impl<'a, S: Specification> Search<'a, S> {
         let head = if events.is_empty() { NONE } else { 0 };
         let linearized = vec![0; calls.len().div_ceil(64)];
         let (state, seen, path) = (object.initial(), HashSet::new(), Vec::new());
-        Self { object, calls, events, head, sent_at, answered_at, linearized, state, seen, path }
+        let mut unanswered: Vec<_> =
+            calls.iter().enumerate().filter(|(_, call)| call.answered.is_none()).collect();
+        unanswered.sort_by_key(|(_, call)| call.sent);
+        let mut previous_identical = HashMap::new();
+        while let Some((number, call)) = unanswered.pop() {
+            let previous = unanswered.iter().rfind(|(_, other)| other.operation == call.operation);
+            previous_identical.extend(previous.map(|(previous, _)| (number, *previous)));
+        }
+        Self {
+            object,
+            calls,
+            events,
+            head,
+            sent_at,
+            answered_at,
+            previous_identical,
+            linearized,
+            state,
+            seen,
+            path,
+        }
     }
 
     fn run(&mut self, limit: usize) -> Verdict {
@@ -143,6 +166,9 @@ impl<'a, S: Specification> Search<'a, S> {
 
     /// Linearizes `call` next, if that is valid and leads to an unvisited state.
     fn try_linearize(&mut self, call: usize) -> bool {
+        if self.previous_identical.get(&call).is_some_and(|previous| !self.is_linearized(*previous)) {
+            return false;
+        }
         let Some(operation) = self.calls.get(call).map(|call| &call.operation) else { return false };
         let Some(next) = self.object.apply(&self.state, operation) else { return false };
         self.toggle_linearized(call);
@@ -164,6 +190,10 @@ impl<'a, S: Specification> Search<'a, S> {
         self.relink(self.answered_at.get(call).copied());
         self.relink(self.sent_at.get(call).copied());
         Some(call)
+    }
+
+    fn is_linearized(&self, call: usize) -> bool {
+        self.linearized.get(call / 64).is_some_and(|word| word & (1 << (call % 64)) != 0)
     }
 
     fn toggle_linearized(&mut self, call: usize) {
@@ -208,7 +238,7 @@ mod tests {
     /// An integer register, initially 0.
     struct Register;
 
-    #[derive(Debug, Clone)]
+    #[derive(Debug, Clone, PartialEq)]
     enum Access {
         Write(u64),
         Read(u64),
@@ -330,6 +360,13 @@ mod tests {
         let mut calls: Vec<_> = (0..20).map(|value| unanswered_call(0, Write(value + 1))).collect();
         calls.push(call(10, 20, Read(99)));
         assert_eq!(check(&Register, &calls, 1_000), Verdict::Undecided);
+    }
+
+    #[test]
+    fn identical_unanswered_calls_do_not_exhaust_the_limit() {
+        let mut calls = vec![unanswered_call(0, Write(5)); 20];
+        calls.push(call(10, 20, Read(99)));
+        assert_eq!(check(&Register, &calls, 1_000), Verdict::NotLinearizable(20));
     }
 
     /// Compares the search with a brute-force check of every possible ordering, on small random histories.

@@ -33,7 +33,7 @@ pub struct Report {
 /// Model of an RFC 4226 token.
 struct HotpToken;
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 enum Operation {
     Login { sent: SentOtp, accepted: Option<bool> },
     Read(TokenCounters),

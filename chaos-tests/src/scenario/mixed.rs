@@ -85,6 +85,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     summary.add("nodes with equal digests", compared);
     scenario::progress(cluster, "the nodes agree");
     let record = cluster.history().record();
+    // Free the CPU for the checks below.
+    cluster.kill(&cluster.running()).await?;
     let report = linearizable::check(&record);
     let lost = nothing_lost::violations(&record, &listing);
     add_statistics(summary, &record);
