@@ -23,7 +23,7 @@ pub(crate) const METRICS: Doc = Doc::new(
 )
 .statuses(&[(401, "The API key is not valid."), (403, "The caller is not allowed to read metrics.")]);
 
-/// Never includes user or token names. Without an API key, also redacts anything that could reveal an individual login.
+/// Serves the metrics, which never contain user or token names. Callers without an API key get a redacted version.
 pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
     let mut families = call.shared.metrics.registry.gather();
     families.extend(call.shared.node.metrics().registry().gather());

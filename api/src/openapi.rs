@@ -20,12 +20,11 @@ const INTRODUCTION: &str = "The HTTP API of a Tessera node. Any node in a cluste
     `httperror`, the HTTP status to use for errors (200 by default); `client`, the address of the end \
     user's client, from callers listed in the `mayOverwriteClient` setting; `csrf_token`, instead of the header \
     `X-CSRF-TOKEN`; `session`, which only `/userservice` reads.\n\n\
-    503 means that the cluster is unavailable and the outcome is unknown. It is never a rejection.";
+    503 means that the cluster is unavailable and the outcome is unknown. Do not treat it as a rejection.";
 
 /// The document, which is set once the route table is complete.
 pub(crate) type Document = std::sync::OnceLock<Value>;
 
-/// Builds the document for these routes.
 pub(crate) fn document(routes: &[RouteSpec]) -> Value {
     let mut generator = SchemaSettings::draft2020_12()
         .for_serialize()
@@ -54,7 +53,6 @@ pub(crate) fn document(routes: &[RouteSpec]) -> Value {
     })
 }
 
-/// The schema of an error.
 const FAILURE_SCHEMA_REF: &str = "#/components/schemas/Failure";
 
 /// Needs no authentication, because the API description is public.
@@ -187,7 +185,7 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
         add(429, page("Rate limit exceeded. `Retry-After` gives the number of seconds to wait."));
     }
     if route.doc.idempotent {
-        add(422, page("The Idempotency-Key was used for another request."));
+        add(422, page("The Idempotency-Key was already used for a different request."));
     }
     for (status, description) in route.doc.statuses {
         let redirects = (300..400).contains(status);

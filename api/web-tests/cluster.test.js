@@ -107,7 +107,7 @@ test("the cluster page reports loss of quorum", async () => {
   const [survivor, ...dead] = cluster.nodes;
   for (const node of dead) await cluster.kill(node);
   await page.goto(`${survivor.http}/manage/cluster`);
-  await admin.expectText("No quorum. Logins on this node fail");
+  await admin.expectText("No quorum. This node cannot process logins");
   await Promise.all(dead.map((node) => cluster.restart(node)));
   await page.goto(`${survivor.http}/manage/cluster`);
   await admin.expectText("Healthy. Tolerates 1 failure");

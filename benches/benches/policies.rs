@@ -51,7 +51,7 @@ fn build_policy_set(generator: PolicyGenerator) -> PolicySet {
     }))
 }
 
-/// A bank with a hundred branches, each with ten policies for its own realm.
+/// Models a bank with 100 branches, each with its own realm and ten policies.
 fn per_realm(n: usize) -> (&'static str, String, String, String, String) {
     let (scope, action) = [
         ("authentication", "otppin=1"),

@@ -25,7 +25,7 @@ use crate::small_disk::SmallDisk;
 use crate::test_client::TestClient;
 use crate::wait;
 
-/// Timeout for the status request that finds the current leader.
+/// Timeout for the status request used to find the leader.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Look-ahead window of the tokens; wide enough for the OTPs used up by unanswered requests.
@@ -37,7 +37,7 @@ pub struct Options {
     pub faults: Vec<String>,
     /// Puts the last node on a small disk, if the harness has permission to mount one.
     pub small_disk: bool,
-    /// Keeps the default commit timeout of 5 s. Otherwise the maximum is used, so that a slow machine causes no 503s.
+    /// Keeps the default 5 s commit timeout. If false, the maximum is used to avoid 503s on slow machines.
     pub default_commit_timeout: bool,
     /// Uses the `wan` timing profile, since `lan` causes spurious elections on a busy machine. Enabled in scenarios
     /// that need a stable leader and in those run by `./test`.
@@ -68,7 +68,7 @@ pub struct Cluster {
     observers: Vec<TestClient>,
     layout: Layout,
     options: Options,
-    /// Overrides the supported format level that newly started nodes advertise.
+    /// Overrides the format level that nodes claim to support. Takes effect when a node starts.
     format_level: Option<i64>,
     zones: BTreeMap<u64, String>,
     // Declared last so that it is dropped after the processes and disks.
@@ -168,7 +168,6 @@ impl Cluster {
         Ok(&self.node(id)?.layout.data_dir)
     }
 
-    /// Returns the ID of the node on the small disk, if any.
     pub fn small_disk_node(&self) -> Option<u64> {
         self.nodes.iter().find(|(_, node)| node.disk.is_some()).map(|(id, _)| *id)
     }

@@ -42,7 +42,7 @@ pub fn seed() -> u64 {
     number("TESSERA_CHAOS_SEED", DEFAULT_SEED)
 }
 
-/// A small random number generator (splitmix64). A seed reproduces a run as far as process timing allows.
+/// A small random number generator (splitmix64). The same seed gives the same run, apart from timing differences.
 #[derive(Debug, Clone)]
 pub struct SeededRng(u64);
 

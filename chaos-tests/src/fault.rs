@@ -18,7 +18,7 @@ use crate::wait;
 /// How long responses are held before being dropped. Shorter than the election timeout (450 ms), to avoid an election.
 const RESPONSE_HOLD_TIME: Duration = Duration::from_millis(250);
 
-/// How long to wait for a node with a full disk to exit, which it does on its next write.
+/// How long to wait for a node to exit after its disk fills up. The node exits on its next write.
 const DISK_FULL_EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// 4 Mbit/s, in bytes per second.
@@ -220,7 +220,7 @@ struct Roles {
 }
 
 impl Roles {
-    /// Determines the current roles. If there is no leader, a random node stands in for it.
+    /// Determines the current roles. If there is no leader, a random node is treated as the leader.
     async fn find(cluster: &Cluster, rng: &mut SeededRng) -> Result<Self> {
         let ids = cluster.ids();
         let current_leader = cluster.current_leader().await;
@@ -255,7 +255,7 @@ async fn drop_responses(cluster: &Cluster, roles: &Roles) {
     }
 }
 
-/// Fills a node's disk. The node exits only if it writes before the timeout; healing restarts it either way.
+/// Fills a node's disk. The node may not write, and thus not exit, before the timeout. `heal` restarts it anyway.
 async fn disk_full(
     cluster: &mut Cluster,
     rng: &mut SeededRng,

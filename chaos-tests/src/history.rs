@@ -64,7 +64,7 @@ pub struct Attempt {
     pub node: Option<u64>,
     /// When the request was sent, relative to the start of the history.
     pub started: Duration,
-    /// When the outcome was known.
+    /// When the request completed or failed.
     pub ended: Duration,
     pub outcome: Outcome,
 }
@@ -101,7 +101,6 @@ impl fmt::Display for Attempt {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Enrollment {
     pub serial: String,
-    /// True if the server acknowledged the enrollment.
     pub acknowledged: bool,
 }
 
@@ -150,12 +149,10 @@ impl Record {
         self.attempts.iter().filter(move |attempt| attempt.serial == serial)
     }
 
-    /// Returns the number of attempts with this outcome.
     pub fn count(&self, outcome: &Outcome) -> usize {
         self.attempts.iter().filter(|attempt| attempt.outcome == *outcome).count()
     }
 
-    /// Returns the number of attempts whose outcome is not known.
     pub fn count_unknown(&self) -> usize {
         self.attempts.iter().filter(|attempt| attempt.outcome.is_unknown()).count()
     }

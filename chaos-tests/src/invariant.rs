@@ -37,7 +37,7 @@ pub fn check_history(record: &Record) -> Result<()> {
     ensure_none("linearizable", &linearizable::check(record).violations)
 }
 
-/// Turns violations into an error.
+/// Returns an error if there are any violations.
 pub fn ensure_none(invariant: &str, violations: &[String]) -> Result<()> {
     if violations.is_empty() {
         return Ok(());

@@ -12,13 +12,13 @@ use tessera_test_ports::free_ports;
 
 use crate::environment::SeededRng;
 
-/// The first administrator.
+/// Username of the initial administrator.
 pub const ADMIN: &str = "admin";
 
 /// A test password, used only by these temporary clusters.
 pub const ADMIN_PASSWORD: &str = "chaos-Test-1";
 
-/// Limited by the address range: each node needs two loopback addresses.
+/// The loopback address range limits the cluster size, because each node needs two addresses.
 const NODES_MAX: u8 = 90;
 
 /// Paths and addresses of one node.
@@ -121,7 +121,7 @@ impl Layout {
         Ok(())
     }
 
-    /// Returns the configuration common to all nodes. `start` holds the `[cluster]` lines to bootstrap or join.
+    /// Returns the configuration common to all nodes. `cluster_lines` holds the settings to bootstrap or join.
     pub fn base_configuration(&self, node_layout: &NodeLayout, start: &str) -> String {
         let NodeLayout { id, listening, advertised, http, .. } = node_layout;
         format!(

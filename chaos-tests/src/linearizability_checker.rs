@@ -73,13 +73,13 @@ struct Search<'a, S: Specification> {
     linearized: Vec<u64>,
     state: S::State,
     seen: HashSet<(Vec<u64>, S::State)>,
-    /// The calls linearized so far, each with the preceding state.
+    /// The calls linearized so far, each paired with the state before that call.
     path: Vec<(usize, S::State)>,
 }
 
 impl<'a, S: Specification> Search<'a, S> {
     fn new(object: &'a S, calls: &'a [Call<S::Operation>]) -> Self {
-        // On a tie, invocations sort before responses. That makes the calls concurrent and allows more orders.
+        // At equal times, invocations sort before responses, so that the calls count as concurrent.
         let mut order: Vec<(Duration, bool, usize)> = Vec::new();
         for (number, call) in calls.iter().enumerate() {
             order.push((call.sent, false, number));

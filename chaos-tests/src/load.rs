@@ -275,7 +275,7 @@ impl Load {
         self.completed.load(Ordering::Relaxed)
     }
 
-    /// Waits until every client has finished its current request.
+    /// Stops the clients and waits for their in-flight requests to finish.
     pub async fn stop(mut self) -> Result<()> {
         self.stop.store(true, Ordering::Relaxed);
         while let Some(ended) = self.workers.join_next().await {

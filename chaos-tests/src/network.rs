@@ -1,8 +1,8 @@
 //! A simulated network: all traffic between nodes passes through proxies in the harness.
 //!
-//! Each node listens on its own address (127.0.0.N) and advertises the address of its proxy. Without any privileges, a
-//! link can thus be cut in one or both directions, delayed, throttled, or stalled as TCP is by packet loss. A cut link
-//! holds back data and connection shutdowns instead of returning errors, like a network that drops packets.
+//! Each node listens on its own address (127.0.0.N) and advertises its proxy's address. This lets the harness delay,
+//! throttle or cut a link (in one or both directions) and simulate packet loss, all without privileges. Like a network
+//! that drops packets, a cut link returns no errors: it just holds back data and connection shutdowns.
 //!
 //! The source node of a connection is found by looking up the process that owns the peer socket.
 //!
@@ -46,7 +46,7 @@ pub struct Link {
     pub cut: bool,
     /// Added latency.
     pub delay: Duration,
-    /// Chunks per thousand that are lost and retransmitted.
+    /// How many out of every 1,000 chunks are lost and retransmitted.
     pub loss_per_mille: u64,
     /// The bandwidth of each connection; `None` for no limit.
     pub bytes_per_second: Option<u32>,

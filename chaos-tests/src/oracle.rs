@@ -7,13 +7,12 @@ use sha1::Sha1;
 
 use crate::environment::SeededRng;
 
-/// Number of digits in an OTP.
 pub const DIGITS: u32 = 6;
 
 /// TOTP time step in seconds. This is the default in both RFC 6238 section 4.1 and `/admin/init`.
 pub const TIME_STEP: u64 = 30;
 
-/// Number of counters, or time steps around the current time, that are checked for repeated OTPs.
+/// How many counters (or time steps around the current time) to check for duplicate OTPs.
 const UNIQUE_OTP_RANGE: u64 = 200;
 
 /// Minimum number of counters between two identical OTPs. It exceeds both the HOTP look-ahead window
@@ -96,7 +95,7 @@ fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
         TokenKind::Hotp => 0,
         TokenKind::Totp => time_step().saturating_sub(UNIQUE_OTP_RANGE / 2),
     };
-    // A long run uses more counters: up to about one per second and token.
+    // A long run uses more counters: up to about one per token per second.
     let count = UNIQUE_OTP_RANGE.saturating_add(crate::environment::number("TESSERA_CHAOS_SECONDS", 0));
     let values: Vec<u32> = (first..first.saturating_add(count)).map(|counter| hotp(key, counter)).collect();
     values

@@ -10,13 +10,13 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
 
-/// Far more than a node writes in these tests, because sled allocates space in large steps.
+/// The disk is much larger than the data written in these tests, because sled allocates space in large chunks.
 const MOUNT_OPTIONS: &str = "size=512m,mode=700";
 
 /// Name of the file that fills the disk.
 const BALLAST: &str = "ballast";
 
-/// Mount source prefix, followed by the PID of the process that created the mount.
+/// Each mount's source name is this prefix followed by the PID of the process that mounted it.
 const SOURCE_PREFIX: &str = "tessera-chaos-";
 
 /// A mounted disk; unmounted when dropped.

@@ -12,10 +12,9 @@ use tokio::task::JoinHandle;
 
 use crate::history::History;
 
-/// Larger requests are rejected.
+/// Maximum request size in bytes.
 const REQUEST_MAX: usize = 64 * 1024;
 
-/// A message received by the gateway.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReceivedMessage {
     /// Time since the start of the history.

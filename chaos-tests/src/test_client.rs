@@ -89,7 +89,6 @@ impl TestClient {
         self.record(&token.serial, token.kind, SentOtp::Valid(counter), started, outcome)
     }
 
-    /// Attempts a login with an invalid OTP.
     pub async fn login_with_wrong_otp(&self, token: &Token, digits: &str) -> Outcome {
         self.check(token, SentOtp::Wrong, digits.to_owned()).await
     }

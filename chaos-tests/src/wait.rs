@@ -1,11 +1,10 @@
-//! Waiting for a condition, with a deadline.
+//! Helpers that wait for a condition, with a timeout.
 
 use std::future::Future;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 
-/// How often a condition is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// Timeout for all waits and requests. It guards against hangs and is not a performance target.

@@ -2,7 +2,6 @@
 
 use tessera_client::ClientError;
 
-/// The command succeeded.
 #[cfg(test)]
 pub(crate) const SUCCESS: u8 = 0;
 /// The server rejected the request, or the command failed for another reason.
@@ -23,7 +22,7 @@ Exit codes:
   0  success
   1  request rejected, or command failed
   2  invalid command line
-  3  no server reachable or able to respond
+  3  all servers unreachable or unavailable
   4  not logged in, or login rejected
   130  interrupted by Ctrl-C
 

@@ -1,4 +1,4 @@
-//! All printing to standard output and standard error. Write errors such as a closed pipe are ignored.
+//! Handles all writes to standard output and standard error. Write errors, such as a closed pipe, are ignored.
 
 mod table;
 
@@ -10,7 +10,6 @@ use serde_json::Value;
 
 use self::table::Table;
 
-/// How results are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
     /// Human-readable tables and messages.
@@ -62,7 +61,6 @@ pub(crate) fn error(text: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&format!("tessera: {text}")));
 }
 
-/// Returns true if standard error is a terminal.
 pub(crate) fn stderr_is_terminal() -> bool {
     std::io::stderr().is_terminal()
 }

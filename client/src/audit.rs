@@ -89,7 +89,7 @@ impl Client {
     /// Queries the audit log (`/api/v2/auditlog/`).
     ///
     /// # Errors
-    /// Transport errors, missing session or permission.
+    /// Fails on a transport error, or if the client is not logged in or lacks permission.
     pub async fn audit_log(&self, query: &AuditQuery) -> Result<AuditPage, ClientError> {
         let (page, size) = (query.page.to_string(), query.page_size.to_string());
         let order = if query.ascending { "asc" } else { "desc" };

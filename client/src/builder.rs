@@ -119,8 +119,8 @@ impl ClientBuilder {
     /// else.
     ///
     /// # Errors
-    /// [`ClientError::NoUrls`], [`ClientError::InvalidUrl`], [`ClientError::InvalidCaCertificate`] and failures to
-    /// set up TLS.
+    /// Returns [`ClientError::NoUrls`], [`ClientError::InvalidUrl`] or [`ClientError::InvalidCaCertificate`] for
+    /// invalid settings. Also fails if TLS cannot be initialized.
     pub fn build(self) -> Result<Client, ClientError> {
         if self.urls.is_empty() {
             return Err(ClientError::NoUrls);

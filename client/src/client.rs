@@ -90,7 +90,7 @@ impl Client {
     /// Logs out (`/admin/logout`) and discards the session, even if the server is unreachable.
     ///
     /// # Errors
-    /// [`ClientError::NotAuthenticated`] if the session was no longer valid; transport errors.
+    /// Returns [`ClientError::NotAuthenticated`] if the session is no longer valid. Also fails on a transport error.
     pub async fn logout(&self) -> Result<(), ClientError> {
         let outcome = self.post("/admin/logout", &[]).await;
         *self.transport.session() = None;
@@ -107,7 +107,7 @@ impl Client {
         *self.transport.session() = session;
     }
 
-    /// Makes any API call and returns the whole JSON reply, whatever its shape.
+    /// Calls an arbitrary endpoint and returns the entire reply as untyped JSON.
     ///
     /// Sends the session if there is one. On 503, only a GET to a read-only path is retried on another node.
     pub async fn call(
@@ -125,7 +125,7 @@ impl Client {
         reply::parse_untyped_json(&path, &raw)
     }
 
-    /// Makes any API call whose reply is text (CSV lists, exported policies, metrics).
+    /// Calls an arbitrary endpoint that returns text, such as a CSV list, exported policies or metrics.
     pub async fn fetch_text(&self, path: &str, parameters: &[(&str, &str)]) -> Result<String, ClientError> {
         let path = absolute_path(path);
         let raw = self.raw(&path, parameters, Access::Session, reqwest::Method::GET).await?;
@@ -137,7 +137,7 @@ impl Client {
     /// Returns the raw reply: XML, or JSON if the request was rejected.
     ///
     /// # Errors
-    /// Transport errors and HTTP statuses other than 200.
+    /// Fails on a transport error or any HTTP status other than 200.
     pub async fn upload(
         &self,
         path: &str,

@@ -52,7 +52,7 @@ pub struct ClusterStatus {
     pub format_level: Option<i64>,
 }
 
-/// The cluster status plus warnings and zones. Unlike [`ClusterStatus`], future versions may add fields to it.
+/// The cluster status plus warnings and zones. Unlike [`ClusterStatus`], this type may gain fields in future versions.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct ClusterReport {
@@ -163,7 +163,7 @@ impl Client {
     /// Allocates a node id and join token for a new or replacement node (`/cluster/token`).
     ///
     /// # Errors
-    /// Transport errors, or rejection by the server.
+    /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_token(
         &self,
         replaces: Option<u64>,
@@ -180,7 +180,7 @@ impl Client {
     /// Removes a member permanently (`/cluster/remove`).
     ///
     /// # Errors
-    /// Transport errors, or rejection by the server if the cluster would lose quorum.
+    /// Fails on a transport error, or if the server refuses because the cluster would lose quorum.
     pub async fn cluster_remove(&self, node: u64) -> Result<(), ClientError> {
         self.post("/cluster/remove", &[("node", &node.to_string())]).await.map(drop)
     }
@@ -199,7 +199,7 @@ impl Client {
     /// elapsed time in milliseconds.
     ///
     /// # Errors
-    /// Transport errors, or rejection by the server.
+    /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_transfer(&self, node: u64) -> Result<u64, ClientError> {
         let reply = self.post("/cluster/transfer", &[("node", &node.to_string())]).await?;
         let transferred: TransferReply = reply.into_value()?;
@@ -209,7 +209,7 @@ impl Client {
     /// Triggers a snapshot on one or all members (`/cluster/snapshot`).
     ///
     /// # Errors
-    /// Transport errors, or rejection by the server.
+    /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_snapshot(&self, node: Option<u64>) -> Result<Vec<SnapshotBegun>, ClientError> {
         let node = node.map(|node| node.to_string());
         let parameters: Vec<(&str, &str)> = node.iter().map(|node| ("node", node.as_str())).collect();
@@ -231,7 +231,7 @@ impl Client {
     /// Returns the cluster status as seen by one node. Needs an administrator session.
     ///
     /// # Errors
-    /// Transport errors, a missing session, or status 404 from a LinOTP server.
+    /// Fails on a transport error, if the client is not logged in, or if the server is LinOTP (status 404).
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
         Ok(self.cluster_status_and_warnings().await?.0)
     }

@@ -75,7 +75,7 @@ impl Client {
     /// Reports which keys each node holds and what depends on them. Needs an administrator session.
     ///
     /// # Errors
-    /// Transport errors or a missing session.
+    /// Fails on a transport error, or if the client is not logged in.
     pub async fn key_status(&self) -> Result<KeyStatus, ClientError> {
         self.get("/cluster/keys", &[]).await?.into_value()
     }
@@ -84,7 +84,7 @@ impl Client {
     /// session.
     ///
     /// # Errors
-    /// Transport errors, a missing session, or a node that does not hold the key.
+    /// Fails on a transport error, if the client is not logged in, or if any node lacks the key.
     pub async fn rotate_key(&self, key: Option<u64>) -> Result<KeySwitch, ClientError> {
         let id = key.map(|key| key.to_string());
         let parameters: Vec<(&str, &str)> = id.iter().map(|id| ("key", id.as_str())).collect();

@@ -65,7 +65,7 @@ pub struct HistoryCheck {
     /// Number of valid signatures among the rows just verified.
     #[serde(default)]
     pub signatures: u64,
-    /// The last row covered by a signature that this call verified, or 0 if there is none.
+    /// The last row covered by a signature verified in this call, or 0 if none was verified.
     #[serde(default)]
     pub signed: u64,
     /// The problem found after the last verified row, if any.
@@ -94,7 +94,7 @@ impl Client {
     }
 
     /// Verifies the audit log on the node at `url`, starting at row `from`. Each call covers a few thousand
-    /// rows. The URL must belong to the same cluster, because the session is sent to it.
+    /// rows. The URL must belong to the same cluster, because the session cookie is sent to it.
     ///
     /// # Errors
     /// Same as [`Self::compare_states`].

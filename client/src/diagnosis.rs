@@ -19,7 +19,7 @@ pub struct Diagnosis {
     /// The realm the user logs in to.
     #[serde(deserialize_with = "lenient::string")]
     pub realm: String,
-    /// The settings and policy actions that admit unknown users or users without a token.
+    /// The settings and policy actions that allow unknown users, or users without a token, to log in.
     #[serde(deserialize_with = "lenient::strings")]
     pub rules: Vec<String>,
     /// The user's tokens for this realm.

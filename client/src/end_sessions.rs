@@ -12,9 +12,9 @@ use crate::user::UserRef;
 pub struct EndedSessions {
     /// The number of revoked self-service portal and `/userservice` sessions.
     pub sessions: u32,
-    /// The number of links that the user had created.
+    /// The number of revoked links that were created by the user.
     pub links: u32,
-    /// True if the user can log in as an administrator, in which case those sessions were revoked too.
+    /// True if the user is also an administrator, in which case their admin sessions were revoked too.
     pub administrator: bool,
 }
 

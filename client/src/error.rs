@@ -54,8 +54,8 @@ pub enum ClientError {
         #[source]
         source: reqwest::Error,
     },
-    /// An HTTP status other than 200 without an error envelope. 503 means that there is no leader or that the
-    /// outcome is unknown.
+    /// The server returned a non-200 status with no JSON error in the body. A 503 means that there is no leader or that
+    /// the outcome is unknown.
     #[error("the server returned HTTP status {code}{}", status_hint(*code))]
     Status {
         /// The HTTP status.

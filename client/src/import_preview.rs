@@ -25,7 +25,7 @@ pub struct PreviewedToken {
     pub hash: String,
     /// Length of a time step, in seconds.
     pub time_step: Option<u64>,
-    /// The suite of an ocra2 token.
+    /// The OCRA suite, for `ocra2` tokens.
     pub suite: String,
     /// The initial counter.
     pub counter: Option<u64>,

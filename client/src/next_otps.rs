@@ -8,7 +8,7 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::secret::Secret;
 
-/// An OTP and when it is valid.
+/// An upcoming OTP, with the counter or time for which it is valid.
 #[derive(Clone, Debug)]
 pub struct DueOtp {
     /// The OTP's counter, time step or day (`YY-MM-DD`).

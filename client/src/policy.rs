@@ -10,7 +10,7 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::Reply;
 
-/// A policy. All text fields use the grammars described in the manual.
+/// A policy. See the manual for the syntax of each field.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct Policy {
@@ -194,7 +194,7 @@ impl Client {
     }
 }
 
-/// Whether a policy applies to a request, and why.
+/// A policy, with an explanation of why it does or does not apply to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct ExplainedPolicy {

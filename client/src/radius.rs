@@ -49,7 +49,7 @@ pub struct RadiusClients {
 /// Changes to a RADIUS client. Fields set to `None` are left unchanged.
 #[derive(Debug, Clone, Default)]
 pub struct RadiusClientChange {
-    /// `Some(true)` requires that the client does not exist yet; `Some(false)` requires that it does.
+    /// `Some(true)` fails if the client already exists; `Some(false)` fails if it does not.
     pub is_new: Option<bool>,
     /// Addresses and networks, separated by commas.
     pub addresses: Option<String>,

@@ -61,7 +61,7 @@ impl Reply {
     /// Parses the envelope.
     ///
     /// # Errors
-    /// The error in the reply, or [`ClientError::BadReply`] if it is not an envelope.
+    /// Returns the error that the server reported, or [`ClientError::BadReply`] if the reply is malformed.
     pub(crate) fn parse(path: &str, raw: &RawReply) -> Result<Self, ClientError> {
         check_status(raw)?;
         let envelope: Envelope = serde_json::from_slice(&raw.body)
@@ -111,10 +111,10 @@ impl Reply {
     }
 }
 
-/// Checks the HTTP status; an error envelope provides the details.
+/// Checks the HTTP status. On failure, takes the details from the JSON error in the body, if any.
 ///
 /// # Errors
-/// Any status other than 200.
+/// Fails for any status other than 200.
 pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     if raw.status == 200 {
         return Ok(());

@@ -16,7 +16,7 @@ pub struct Resolver {
     /// The resolver's unique name.
     #[serde(rename = "resolvername", deserialize_with = "lenient::string")]
     pub name: String,
-    /// `passwdresolver`, `ldapresolver`, `sqlresolver`.
+    /// The resolver type: `passwdresolver`, `ldapresolver` or `sqlresolver`.
     #[serde(rename = "type", deserialize_with = "lenient::string")]
     pub kind: String,
     /// The full specification that realms use to refer to the resolver.
@@ -123,7 +123,7 @@ impl Client {
         Ok(self.test_resolver_with_cause(name).await?.0)
     }
 
-    /// Like [`Self::test_resolver`], but also returns a failure cause code, such as
+    /// Like [`Self::test_resolver`], but also returns a code for the cause of a failure, such as
     /// `connection_refused`. LinOTP and older Tessera servers send none.
     pub async fn test_resolver_with_cause(
         &self,
@@ -153,7 +153,7 @@ impl Client {
     /// Deletes a resolver (`/system/delResolver`). Returns false if it does not exist.
     ///
     /// # Errors
-    /// Transport and API errors; -311 while a realm uses it.
+    /// Transport and API errors; -311 if a realm still uses the resolver.
     pub async fn delete_resolver(&self, name: &str) -> Result<bool, ClientError> {
         self.post("/system/delResolver", &[("resolver", name)]).await?.flag()
     }

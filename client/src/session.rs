@@ -27,7 +27,7 @@ pub struct Session {
 }
 
 impl Session {
-    /// Reads the session from the cookies of a reply to `/admin/login`; `None` if either is missing.
+    /// Builds a session from the two cookies set by `/admin/login`. Returns `None` if either is missing.
     pub(crate) fn from_login(user: &str, url: &str, headers: &HeaderMap) -> Option<Self> {
         match cookie_pair(headers) {
             CookiePair::Set { access_token, csrf_token } => {

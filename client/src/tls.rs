@@ -1,4 +1,4 @@
-//! TLS settings. The ring provider is passed explicitly, so there is no need to install a process-wide one.
+//! TLS settings. The `ring` crypto provider is passed explicitly, so there is no need to install a process-wide one.
 
 use std::sync::Arc;
 

@@ -145,10 +145,10 @@ pub struct LostToken {
     /// Serial number of the replacement.
     #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
-    /// The temporary password, or a hint about where it was sent.
+    /// The temporary password, or a note saying where it was sent.
     #[serde(deserialize_with = "lenient::string")]
     pub password: String,
-    /// The last minute in which the replacement is valid, as `DD/MM/YY HH:MM`.
+    /// When the replacement expires (inclusive), as `DD/MM/YY HH:MM`.
     #[serde(deserialize_with = "lenient::string")]
     pub end_date: String,
 }
@@ -206,7 +206,7 @@ impl Client {
     /// Assigns a token to a user (`/admin/assign`), optionally with a new PIN.
     ///
     /// # Errors
-    /// Transport and API errors; 1102 unknown serial, 1112 unknown user.
+    /// Transport and API errors; 1102 for an unknown serial, 1112 for an unknown user.
     pub async fn assign_token(
         &self,
         serial: &str,
@@ -260,7 +260,7 @@ impl Client {
         self.post("/admin/resync", &parameters).await?.flag()
     }
 
-    /// Replaces a lost token (`/admin/losttoken`). `by` selects a temporary `password`, or OTPs sent by
+    /// Replaces a lost token (`/admin/losttoken`). `replacement` selects a temporary `password`, or OTPs sent by
     /// `email` or `sms`.
     ///
     /// # Errors

@@ -30,7 +30,7 @@ pub enum ImportLine {
         /// The error, if the import stopped early. It is safe to retry.
         error: Option<String>,
     },
-    /// The error in the following [`Self::Done`] is transient, so a retry may succeed.
+    /// Precedes a [`Self::Done`] whose error is transient, meaning that a retry may succeed.
     Retryable,
 }
 
@@ -98,7 +98,7 @@ impl ImportLine {
 }
 
 impl Client {
-    /// Uploads a token file to one node and calls `each` for every line of the report. Accepts LinOTP's
+    /// Uploads a token file to one node and calls `callback` for every line of the report. Accepts LinOTP's
     /// parameters, plus Tessera's `strict` and `dryrun`.
     ///
     /// # Errors
@@ -169,7 +169,7 @@ mod tests {
         for (line, expected) in [
             (r#"{"done": false, "error": "any text", "stop_code": "busy"}"#, true),
             (r#"{"done": false, "error": "the node is busy"}"#, true),
-            (r#"{"done": false, "error": "there is no realm x"}"#, false),
+            (r#"{"done": false, "error": "unknown realm x"}"#, false),
         ] {
             let (first, _) = ImportLine::parse("/", line.as_bytes()).unwrap();
             assert_eq!(first == ImportLine::Retryable, expected, "{line}");

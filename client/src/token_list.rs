@@ -29,7 +29,7 @@ pub struct ShowRequest {
     pub page: Option<u64>,
     /// Tokens per page.
     pub page_size: Option<u64>,
-    /// Attributes of the owner to add, as `User.<name>` in [`TokenRow::extra`].
+    /// Owner attributes to include in each row. They appear as `User.<name>` in [`TokenRow::extra`].
     pub user_fields: Vec<String>,
 }
 
@@ -67,7 +67,7 @@ pub struct TokenRow {
     /// Additional token data: JSON text, or an object if requested.
     #[serde(rename = "LinOtp.TokenInfo")]
     pub info: Value,
-    /// The id that the owner's resolver reports for itself. Its format depends on the resolver type.
+    /// The id of the owner's resolver. Its format depends on the resolver type.
     #[serde(rename = "LinOtp.IdResolver", deserialize_with = "lenient::string")]
     pub resolver_id: String,
     /// Specification of the owner's resolver.
@@ -103,7 +103,7 @@ pub struct TokenRow {
     /// Time of the last successful login as an RFC 1123 date, or empty.
     #[serde(rename = "LinOtp.LastAuthSuccess", deserialize_with = "lenient::string")]
     pub last_success_at: String,
-    /// Time of the last login that matched this token as an RFC 1123 date, or empty.
+    /// When a login attempt last matched this token (RFC 1123 date), or empty.
     #[serde(rename = "LinOtp.LastAuthMatch", deserialize_with = "lenient::string")]
     pub last_match_at: String,
     /// The token's realms.
@@ -196,8 +196,8 @@ impl Client {
         found
     }
 
-    /// Lists the tokens that an operation with this selector would affect, resolving the owner in the same
-    /// way.
+    /// Lists the tokens that an operation with this selector would affect. The owner is resolved just as it would be
+    /// for that operation.
     pub async fn selected_tokens(&self, selector: &TokenSelector) -> Result<Vec<TokenRow>, ClientError> {
         let user = selector.user.as_ref();
         if user.is_some_and(|user| !is_login(&user.login)) {

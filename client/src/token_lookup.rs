@@ -66,7 +66,7 @@ pub struct TokenChallenge {
 }
 
 impl Client {
-    /// Finds the token that generates this OTP next (`/admin/getSerialByOtp`).
+    /// Finds the token whose upcoming OTPs include this one (`/admin/getSerialByOtp`).
     ///
     /// # Errors
     /// Transport and API errors; 1200 if several tokens match.
@@ -157,8 +157,8 @@ impl Client {
         self.post("/admin/copyTokenUser", &[("from", from), ("to", to)]).await.map(|_| ())
     }
 
-    /// Limits the use of tokens (`/admin/setValidity`), for example by `validityPeriodEnd` or `countAuthMax`. Unknown serials
-    /// are skipped.
+    /// Sets usage limits on tokens, such as `validityPeriodEnd` or `countAuthMax` (`/admin/setValidity`). Unknown
+    /// serials are skipped.
     pub async fn limit_tokens(&self, serials: &[&str], limits: &[(&str, &str)]) -> Result<(), ClientError> {
         let mut parameters: Vec<(&str, &str)> = serials.iter().map(|serial| ("tokens[]", *serial)).collect();
         parameters.extend_from_slice(limits);

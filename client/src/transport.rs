@@ -64,7 +64,7 @@ pub(crate) enum Access {
 
 /// The data that a request carries.
 pub(crate) enum Payload<'a> {
-    /// Parameters: in the query string of a GET, as a form otherwise.
+    /// Sent in the query string for GET requests, and as a form body otherwise.
     Parameters(&'a Parameters<'a>),
     /// A pre-encoded body.
     Body { content_type: &'a str, bytes: &'a [u8] },
@@ -139,7 +139,7 @@ impl Transport {
     /// Sends a request, failing over to other nodes as far as the retry rules allow.
     ///
     /// # Errors
-    /// The error of the last node tried, but an unknown outcome takes precedence over "cannot connect".
+    /// Returns the last node's error, except that a connect error never hides an earlier one with an unknown outcome.
     pub(crate) async fn send(&self, request: &Request<'_>) -> Result<RawReply, ClientError> {
         let retryable = request.retry == Retry::Safe || request.idempotency_key.is_some();
         let hedge_delay = if retryable { HEDGE_DELAY } else { STREAM_TIMEOUT };
@@ -339,7 +339,7 @@ fn sensitive_header(text: &str) -> HeaderValue {
     value
 }
 
-/// Calls `each` for every line of an NDJSON reply as it arrives. Any other content type is an error.
+/// Calls `callback` for every line of an NDJSON reply as it arrives. Any other content type is an error.
 pub(crate) async fn read_lines(
     url: &str,
     path: &str,

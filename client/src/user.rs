@@ -45,7 +45,7 @@ impl UserRef {
 /// Filters and pagination for a user list. `None` fields are not sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct UserQuery {
-    /// Realm; the default realm if neither realm nor resolver is given, `*` for all.
+    /// The realm to list, or `*` for all. The default realm is used if neither a realm nor a resolver is given.
     pub realm: Option<String>,
     /// Resolver (`resConf`).
     pub resolver: Option<String>,

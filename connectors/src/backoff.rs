@@ -1,4 +1,4 @@
-//! Temporarily blocks servers after failures: [`tessera_core::backoff`] driven by this node's clock.
+//! Temporarily skips servers that have failed. Wraps [`tessera_core::backoff`], using this node's clock.
 //!
 //! A server may be reachable from one node but not from another, so this state is not replicated.
 //!
@@ -13,7 +13,7 @@ use tessera_core::time::UnixMillis;
 /// Tracks failures of external servers by address.
 #[derive(Debug)]
 pub(crate) struct Backoff {
-    /// The reference point for elapsed time, which is unaffected by system clock changes.
+    /// Time is measured from this instant, so changes to the system clock have no effect.
     started: Instant,
     state: Mutex<Rule>,
 }

@@ -91,7 +91,7 @@ impl Connectors {
     ///
     /// Must be called within a tokio runtime.
     pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        // Every login looks up its user. The future for the other questions is tens of kilobytes, so it is boxed.
+        // Fast path for the user lookup in every login. Other questions need a future of tens of KB, so box it.
         let result = if let Question::UserByLogin { resolver, login } = question {
             self.user_by_login(resolver, login, keyring).await
         } else {
@@ -147,7 +147,7 @@ impl Connectors {
             Question::UserById { resolver, user_id } => {
                 Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
             }
-            // A directory server would be slow to reject an overlong password, revealing that the user exists.
+            // Reject overlong passwords here. An LDAP server would take longer, revealing that the user exists.
             Question::CheckPassword { password, .. }
                 if password.expose().len() > crate::password::PASSWORD_BYTES_MAX =>
             {

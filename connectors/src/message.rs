@@ -28,7 +28,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use self::settings::Settings;
 use crate::backoff::Backoff;
 
-/// Maximum number of characters of a reply shown in a provider test.
+/// Maximum length, in characters, of the reply shown when testing a provider.
 const REPLY_CHARS_MAX: usize = 2000;
 
 /// A provider did not accept a message. The error text never contains the message or a password.
@@ -37,7 +37,7 @@ pub(crate) enum ProviderError {
     /// The provider is unreachable, so another one may be tried.
     #[error("{0}")]
     Unavailable(String),
-    /// Another provider may be tried, but this one is not blocked for later messages.
+    /// The provider is busy. Another one may be tried, but this one stays available for later messages.
     #[error("{0}")]
     Busy(String),
     /// The provider rejected the message, or its settings are invalid.
@@ -107,7 +107,7 @@ impl Messenger {
         let mut last_error = String::new();
         let mut left = u32::try_from(message.providers.len()).unwrap_or(u32::MAX).max(1);
         loop {
-            // Any result other than "unavailable" returns early, so the route ends only when no provider is left.
+            // Every result except "unavailable" returns early, so no next step means that all providers failed.
             let NextStep::Try(name) = next else {
                 return Err(DeliveryError::NoneReachable {
                     channel: message.channel.name(),
@@ -197,7 +197,7 @@ impl Messenger {
         reached.map(|()| String::new())
     }
 
-    /// Returns the provider's reply.
+    /// Sends the message through one provider and returns its reply.
     async fn send_with_timeout(
         &self,
         message: &OutgoingMessage,

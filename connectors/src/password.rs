@@ -2,7 +2,7 @@
 //!
 //! Password files may use five schemes, recognised in this order: md5-crypt (`$1$`), DES crypt (13 characters),
 //! sha1-crypt (`$sha1$`), sha256-crypt (`$5$`) and sha512-crypt (`$6$`). Databases may also use bcrypt, phpass, the
-//! `{SCHEME}` hashes of directories, MySQL's hashes and BSDi's extension of DES crypt. A hash that cannot be checked is
+//! LDAP-style `{SCHEME}` hashes, MySQL's hashes and BSDi's extension of DES crypt. A hash that cannot be checked is
 //! neither an error nor a success: the verdict says why, so that it can be logged.
 //!
 //! The `sha-crypt` crate computes the SHA-2 schemes. The crates for the three older schemes would pull in a second
@@ -26,9 +26,9 @@ use subtle::ConstantTimeEq;
 /// (passlib: 656,000 for sha512-crypt, 480,000 for sha1-crypt; glibc: 5,000).
 pub const ROUNDS_MAX: u32 = 1_000_000;
 
-/// Longest submitted password in bytes, the limit of `crypt(3)` (`CRYPT_MAX_PASSPHRASE_SIZE`).
+/// Maximum length of a submitted password in bytes, as in `crypt(3)` (`CRYPT_MAX_PASSPHRASE_SIZE`).
 ///
-/// The cost of the SHA-2 schemes grows with the length of the password; anything longer does not match.
+/// Longer passwords are rejected, because the cost of the SHA-2 schemes grows with password length.
 pub const PASSWORD_BYTES_MAX: usize = 512;
 
 /// Minimum length of a hash with a scheme prefix.
@@ -57,7 +57,6 @@ pub enum UnusableHash {
     /// `x` or `*`: the hash is kept in a shadow file, which is not supported.
     #[error("shadow passwords are not supported")]
     Shadowed,
-    /// The prefix matches no supported scheme.
     #[error("unsupported hash scheme")]
     UnsupportedScheme,
     /// The prefix is known, but the rest is malformed.
@@ -121,7 +120,7 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
     }
 }
 
-/// Returns true if `text` looks like a hash. Some passwords do too: any 13 alphanumerics could be DES crypt.
+/// Returns true if `text` looks like a hash. False positives are possible: any 13 alphanumerics look like DES crypt.
 #[must_use]
 pub fn is_hash(text: &str) -> bool {
     has_scheme(text)
@@ -332,7 +331,7 @@ mod tests {
         }
     }
 
-    /// The last row is a valid glibc hash, so only the limit can reject it.
+    /// The last case is a valid glibc hash, so it can only be rejected for having too many rounds.
     #[test]
     fn excessive_rounds_are_rejected_without_hashing() {
         for stored in [

@@ -14,7 +14,7 @@ use crate::resolver::{PasswdResolver, ResolverError, UserIdResolver};
 
 /// Limit on open resolvers. When it is reached, all are closed and reopened on demand.
 const OPEN_MAX: usize = 1024;
-/// Limit on simultaneously open definitions of one resolver.
+/// Maximum number of versions of one resolver that can be open at once.
 const DEFINITIONS_MAX: usize = 4;
 /// How long an old definition stays open after its last use. A long listing keeps the definition it started with,
 /// while logins use the new one.

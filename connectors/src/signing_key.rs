@@ -6,7 +6,7 @@ use rsa::PrivateKey;
 use rsa::pkcs8::EncodePrivateKey as _;
 use tessera_core::secret::SecretText;
 
-/// RSA key size. Apps verify it quickly, and longer keys would only enlarge QR codes and requests.
+/// RSA key size. Signatures are fast to verify in the app, and a longer key would only enlarge QR codes and requests.
 const BITS: usize = 2048;
 
 #[derive(Debug, thiserror::Error)]

@@ -35,7 +35,7 @@ pub(crate) fn verify(public_keys: &str, message: &[u8], signature: &[u8]) -> Res
 mod tests {
     use super::*;
 
-    /// `openssl genrsa 2048`, `openssl rsa -pubout`.
+    /// Generated with `openssl genrsa 2048` and `openssl rsa -pubout`.
     const PUBLIC_KEY: &str = "\
     -----BEGIN PUBLIC KEY-----\n\
     MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEA6jnNrr9OxNhr7Gn0iCvY\n\

@@ -1,4 +1,4 @@
-//! TLS to external servers.
+//! TLS configuration for connections to external servers.
 
 use std::io;
 use std::net::IpAddr;
@@ -41,7 +41,7 @@ pub(crate) fn client_config(trust: Trust<'_>) -> Result<ClientConfig, TrustError
     client_config_with_identity(trust, None)
 }
 
-/// Like [`client_config`], with a client certificate: PEM with the chain and its private key.
+/// Like [`client_config`], but adds a client certificate, given as PEM containing the chain and private key.
 pub(crate) fn client_config_with_identity(
     trust: Trust<'_>,
     identity: Option<&str>,
@@ -61,7 +61,7 @@ pub(crate) fn client_config_with_identity(
     with_identity(builder.with_root_certificates(roots), identity)
 }
 
-/// Like [`client_config`], but the certificate must be for this address, whatever server name a library passes.
+/// Like [`client_config`], but verifies the certificate against `address` instead of the server name.
 pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<ClientConfig, TrustError> {
     let mut config = client_config(trust)?;
     config.enable_sni = false;

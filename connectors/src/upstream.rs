@@ -14,7 +14,7 @@ use tracing::Instrument as _;
 use crate::error::causes;
 use crate::tls::{Trust, TrustError, client_config};
 
-/// Total timeout across all servers. The node waits 4 s for the answer.
+/// Total timeout across all servers. Must be shorter than the 4 s that the node waits for an answer.
 const TIMEOUT: Duration = Duration::from_millis(3600);
 
 /// Connect timeout, shared by all addresses of a host. Allows for one retransmission after a second.

@@ -33,7 +33,7 @@ const SERVERS_MAX: usize = 1000;
 pub(crate) struct ServerKey {
     /// Host and port, which are safe to show.
     address: String,
-    /// Digest of the shared secret, if any: a RADIUS server does not answer clients with a wrong one.
+    /// Digest of the shared secret, if any. Part of the key because RADIUS servers ignore requests with a wrong secret.
     digest: u64,
 }
 
@@ -91,7 +91,6 @@ impl ServerHealth {
         if servers.iter().all(is_down) { SHORT_TIMEOUT } else { Duration::MAX }
     }
 
-    /// Returns the number of servers that are down.
     pub(crate) fn down_count(&self, now: Instant) -> usize {
         let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
         records.values().filter(|record| record.is_down(now)).count()
@@ -103,7 +102,7 @@ impl ServerHealth {
     /// keep running, so each needs its own timeout. With `try_all`, the remaining servers are tried even after a
     /// reject, because only the server that issued a challenge knows about it.
     ///
-    /// Returns the final reply, otherwise the last one, or `None` if there are no servers.
+    /// Returns the conclusive reply or, failing that, the last one received. Returns `None` if there are no servers.
     pub(crate) async fn query<T, F>(
         &self,
         attempts: Vec<(&ServerKey, Duration, F)>,

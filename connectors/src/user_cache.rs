@@ -164,7 +164,7 @@ mod tests {
         let user = Arc::new(user);
         let lookup = |number: usize| LookupKey::Login(number.to_string().into());
         for number in 0..1000 {
-            // A replaced entry counts once.
+            // Replacing an entry must not count it twice.
             for _ in 0..2 {
                 cache.put(&on, lookup(number), Some(&user), now);
             }

@@ -74,7 +74,7 @@ impl AuditRowV1 {
             (&mut self.client, NAME_MAX),
         ];
         for (text, max_chars) in limits {
-            // A string never has more characters than bytes.
+            // Check the byte length first: it is a cheap upper bound on the character count.
             if text.len() > max_chars && text.chars().count() > max_chars {
                 *text = text.chars().take(max_chars - 1).chain(['\u{2026}']).collect::<String>().into();
             }
@@ -83,7 +83,7 @@ impl AuditRowV1 {
     }
 }
 
-/// A token count, recorded whenever it changes if a `reporting` policy requests it.
+/// A token count. If a `reporting` policy is set, a row is written whenever the count changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportRowV1 {
     pub at: UnixMillis,
@@ -100,7 +100,7 @@ pub struct ReportRowV1 {
 /// Metric labels for a login. Both come from fixed sets; nothing is copied from the audit row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoginLabels {
-    /// The type of the tokens involved; `none` without a token, `several` for different types.
+    /// The token type, `none` if no token was involved, or `several` if tokens of different types were.
     pub token_type: &'static str,
     /// `accepted`, `rejected` or `challenged`.
     pub result: &'static str,

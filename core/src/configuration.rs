@@ -1,7 +1,7 @@
 //! The compiled configuration that every decision uses.
 //!
 //! It is loaded once per change, not per request: a node keeps the compiled form and reloads it when the revision of
-//! [`IndexKey::Configuration`] differs.
+//! [`IndexKey::Configuration`] changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

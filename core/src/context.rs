@@ -29,10 +29,10 @@ pub trait Request: Send + Sync {
     /// Maximum number of external queries (`Question`s) per request. The limit guarantees that the request terminates.
     const QUESTIONS_MAX: usize = 512;
 
-    /// The system right that an administrator needs. Requests check realm-level rights themselves.
+    /// The system permission that the caller needs. Realm-level permissions are checked by the request itself.
     ///
-    /// The route table also declares a right for each endpoint. This one is checked in addition, within the
-    /// transaction, and debug builds panic if the two differ.
+    /// The route table also declares a permission for each endpoint. This is a second check, inside the transaction;
+    /// debug builds panic if the two permissions differ.
     const RIGHT: Option<SystemRight> = None;
 
     /// Requests with the same key run sequentially on a node to avoid conflicts. This is only an optimization. Returns
@@ -192,7 +192,7 @@ impl Context<'_> {
         self.facts.keyring.seal(purpose, identity, secret, self.random.bytes())
     }
 
-    /// Returns a token, or refuses the request and records the unknown serial in the audit row.
+    /// Looks up a token. If it does not exist, rejects the request and records the serial in the audit row.
     pub(crate) fn existing_token(&mut self, serial: &Serial) -> Result<Arc<TokenV1>, Refusal> {
         self.view.token(serial).ok_or_else(|| {
             self.audit.serial = serial.as_str().into();
@@ -219,7 +219,7 @@ impl Context<'_> {
 }
 
 impl Answer {
-    /// Returns the error message of a failed question, or a defect for any other kind of answer.
+    /// Returns the error message if this answer reports a failure. Any other answer yields a `Defect`.
     fn error_message(&self, expected: &'static str) -> Result<&str, Defect> {
         if let Self::ResolverFailed(failure) = self {
             return Ok(&failure.message);

@@ -153,7 +153,7 @@ pub fn decide_dyn(
     Step::Done(finish(cx, reply, meta.is_audited))
 }
 
-/// Enforces size limits, except on internal requests (those without a client). They only rewrite stored data, and
+/// Enforces size limits. Internal requests (those without a client) are exempt: they only rewrite stored data, and
 /// rejecting one would block an upgrade or key rotation.
 fn check_sizes(cx: &Context<'_>) -> Result<(), Stop> {
     if cx.facts.caller.client.is_empty() { Ok(()) } else { Ok(size_limits::check_writes(&cx.view)?) }

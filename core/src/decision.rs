@@ -30,8 +30,8 @@ pub struct Decision<R> {
     pub commits: bool,
     /// Side effects to run after the commit.
     pub effects: Vec<Effect>,
-    /// The users or tokens that a login targeted, if any were found. Failed attempts are counted against these, however
-    /// the client spells the name.
+    /// The users or tokens that the login resolved to, if any. Failed attempts are counted against these, regardless of
+    /// how the client spelled the name.
     pub subjects: BTreeSet<LoginSubject>,
 }
 
@@ -102,7 +102,7 @@ pub enum Refusal {
     InvalidParameter { name: String, problem: String },
     #[error("no usable parameter given: expected one of {0}")]
     Usage(&'static str),
-    #[error("either 'otpkey' or 'genkey' may be given, not both")]
+    #[error("specify either 'otpkey' or 'genkey', not both")]
     SeedGivenAndGenerated,
     #[error("no token with serial {0}")]
     UnknownSerial(String),
@@ -130,7 +130,7 @@ pub enum Refusal {
     UnknownUser(String),
     #[error("the login {0} matches several users")]
     AmbiguousUser(String),
-    #[error("there is no resolver {0}")]
+    #[error("resolver {0} not found")]
     UnknownResolver(String),
     /// Neither user nor serial was given where one is required.
     #[error("Missing parameter: 'serial' or 'user'")]
@@ -174,7 +174,7 @@ pub enum Refusal {
     #[error("No valid session")]
     NoSession,
     #[error(
-        "The policy settings do not allow you to do this without a fresh second factor: verify a token first"
+        "The policy settings do not allow you to do this until you verify your second factor again"
     )]
     StaleFactor,
     #[error("Error: {0}")]
@@ -184,7 +184,6 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Creates an [`Self::InvalidParameter`].
     #[must_use]
     pub fn invalid(name: impl Into<String>, problem: impl Into<String>) -> Self {
         Self::InvalidParameter { name: name.into(), problem: problem.into() }

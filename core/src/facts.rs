@@ -109,7 +109,7 @@ pub struct SearchTerm {
     pub pattern: String,
 }
 
-/// Kinds of lists that use so much memory that a node limits how many it builds concurrently.
+/// The kinds of memory-intensive lists. A node limits how many of these it builds at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LongList {
     Tokens,
@@ -268,7 +268,6 @@ pub enum RemoteReply {
     },
 }
 
-/// The answer to a [`Question`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// Answers `UserByLogin` and `UserById`.

@@ -33,7 +33,7 @@ pub enum Presence {
     Optional(&'static str),
 }
 
-/// The purpose of a field whose key differs between resolver or provider types. CLI flags map to roles.
+/// What a field is for, independent of its key, which varies by resolver or provider type. CLI flags map to roles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// The host name or URL of the server.

@@ -8,7 +8,7 @@
 //! Start reading at [`decide`], then [`view`] (what a decision reads becomes its preconditions), [`record`] (what is
 //! replicated) and [`token`] (one file per token type).
 
-// The shared test state uses the crate's external name.
+// Lets the shared test helpers refer to this crate as `tessera_core`.
 #[cfg(test)]
 extern crate self as tessera_core;
 

@@ -25,7 +25,7 @@ const SECONDS_PER_DAY: u64 = 86_400;
 pub struct License {
     /// The entries in file order.
     pub entries: Vec<(String, String)>,
-    /// The entry lines, as covered by the signature.
+    /// The text covered by the signature, which consists of the entry lines.
     pub signed: String,
     /// RSA PKCS #1 v1.5 with SHA-256.
     pub signature: Vec<u8>,

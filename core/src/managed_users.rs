@@ -17,7 +17,6 @@ pub const USERS: &str = "Users";
 /// Maximum serialized size, enough for about 15,000 users. Transactions are limited to 4 MB.
 pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
 
-/// There are more users than a managed resolver can hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the users take up {0} bytes, but a managed resolver holds at most {STORED_BYTES_MAX}: use a database instead"
@@ -29,7 +28,6 @@ const ROWS_MAX: usize = 200_000;
 /// Maximum total number of fields, excluding trailing empty ones.
 const FIELDS_MAX: usize = 20 * ROWS_MAX;
 
-/// Serializes users for storage, before encryption.
 pub fn serialize_users(users: &[ManagedUser]) -> Result<Vec<u8>, TooManyUsers> {
     let text = serde_json::to_vec(users).unwrap_or_default();
     if text.len() > STORED_BYTES_MAX { Err(TooManyUsers(text.len())) } else { Ok(text) }
@@ -135,12 +133,11 @@ impl Default for UserFileFormat {
     }
 }
 
-/// Why a file cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
     /// The file is too large. Parsing stops at the limit, because each row takes about a kilobyte of memory.
     #[error(
-        "the file has more than {ROWS_MAX} rows or {FIELDS_MAX} fields, far more than a managed resolver holds: \
+        "the file has more than {ROWS_MAX} rows or {FIELDS_MAX} fields, too many for a managed resolver; \
          use a database instead"
     )]
     TooLong,
@@ -180,17 +177,17 @@ pub enum FileError {
         field: &'static str,
     },
     /// A spreadsheet rounded the value, and the original digits cannot be recovered.
-    #[error("line {line}: a spreadsheet has rounded the {field}: format the column as text")]
+    #[error("line {line}: the {field} was rounded by a spreadsheet; format the column as text")]
     Rounded { line: usize, field: &'static str },
     /// The file has content but no users.
     #[error("the file contains no users")]
     Empty,
 }
 
-/// Reads a file.
+/// Parses a user file.
 ///
-/// An empty file means no users. Users missing from the file are removed, so a line that cannot be read is an error; in
-/// a passwd file, lines without an id or a login are skipped.
+/// An empty file yields no users. An invalid line is an error, because skipping it would delete that user. The
+/// exception is passwd files, where lines without an ID or login are skipped.
 pub fn parse(text: &str, form: &UserFileFormat) -> Result<Vec<ManagedUser>, FileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut users = Vec::new();

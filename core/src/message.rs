@@ -17,7 +17,7 @@ use crate::user::{ProviderName, TransactionId};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Providers {
     pub names: BTreeSet<ProviderName>,
-    /// The configured default, which may have been deleted since.
+    /// The configured default provider, which may no longer exist.
     pub configured_default: Option<ProviderName>,
 }
 

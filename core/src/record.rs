@@ -53,9 +53,7 @@ pub enum Key {
     /// An open or recently closed challenge.
     Challenge(TransactionId),
     Realm(RealmName),
-    /// A resolver definition.
     Resolver(ResolverName),
-    /// A system setting.
     Setting(SettingKey),
     /// A local administrator.
     Admin(AdminLogin),
@@ -83,7 +81,7 @@ pub enum Key {
     Upgrades,
     /// A user's session or link, keyed by a hash of its secret. Requires format level 4.
     Session(Arc<str>),
-    /// A RADIUS client. Requires format level 4.
+    /// Requires format level 4.
     RadiusClient(RadiusClientName),
     /// A cached login, identified by a keyed hash of the client and the credential. Requires format level 4.
     CachedLogin(Arc<str>),
@@ -126,19 +124,15 @@ pub enum Record {
     SignedOut(SignedOutV1),
 }
 
-/// A derived set of keys with its own revision. It lets a transaction conflict when a relevant record is added.
+/// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum IndexKey {
     /// All records that make up [`crate::configuration::Configuration`]. Unlike other indexes, its revision also
     /// changes when a member's content does.
     Configuration,
-    /// The tokens of one owner.
     TokensOfOwner(Owner),
-    /// The tokens in one realm.
     TokensInRealm(RealmName),
-    /// The tokens of one type.
     TokensOfType(TokenType),
-    /// The challenges of one token.
     ChallengesOfToken(Serial),
     /// The challenges of one transaction, keyed by the root transaction ID.
     ChallengesOfTransaction(TransactionId),

@@ -9,9 +9,8 @@ pub enum FailureCause {
     AnonymousBindRefused,
     /// The account or its password is wrong or missing.
     CredentialsRefused,
-    /// The server's certificate is for other host names, which are listed if known.
+    /// The server's certificate does not match its host name. Contains the certificate's names, if known.
     CertificateNameMismatch(Vec<String>),
-    /// The server's certificate is not signed by a trusted CA.
     UnknownCertificateAuthority,
     /// The server's certificate has expired or is not valid yet.
     CertificateExpired,
@@ -32,7 +31,6 @@ pub enum FailureCause {
     TableNotFound,
     /// The file does not exist or is not a regular file.
     FileNotFound,
-    /// The operating system denied access.
     PermissionDenied,
     /// The file contains no valid passwd entries.
     NoUsableLine,

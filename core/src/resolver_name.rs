@@ -63,7 +63,7 @@ pub fn name_of(spec: &ResolverSpec) -> &str {
 
 /// Like [`name_of`], for a borrowed string.
 pub(crate) fn name_from_spec(spec: &str) -> &str {
-    // For short names, this is faster than setting up `rsplit_once`.
+    // For short names, a byte scan is faster than `rsplit_once`, which has some setup overhead.
     spec.bytes().rposition(|byte| byte == b'.').and_then(|dot| spec.get(dot + 1..)).unwrap_or(spec)
 }
 

@@ -54,7 +54,7 @@ impl Record {
                     Self::RadiusClient(Arc::new(RadiusClientV1 { credential, ..(**client).clone() }))
                 })
             }
-            // The record has no secrets, or it is stored under a mismatched key, which never happens.
+            // These records have no secrets. This arm also covers key/record type mismatches, which cannot occur.
             (
                 Self::Token(_)
                 | Self::Usage(_)
@@ -216,7 +216,7 @@ fn reseal_setting<E>(
     Ok(fresh.map(|fresh| SettingV1 { value: SettingValue::Secret(fresh), ..setting.clone() }))
 }
 
-/// Visits the `forward_server` secrets. An unparsable action, which is never stored, is treated as having none.
+/// Visits the `forward_server` secrets. Skips an unparsable action, although such actions are never stored.
 fn reseal_policy<E>(policy: &PolicyV1, visit: SealedVisitor<'_, E>) -> Result<Option<PolicyV1>, E> {
     match replace_sealed(&policy.action, |sealed| visit(Purpose::Policy, SEAL_CONTEXT, sealed)) {
         Ok(action) if action == *policy.action => Ok(None),

@@ -97,7 +97,7 @@ pub enum Purpose {
     Administrator,
     /// A cluster-wide secret, such as the session signing key; bound to its name.
     Cluster,
-    /// A secret inside a policy's action, bound to the action's name, so that it survives renaming the policy.
+    /// A secret in a policy action. It is bound to the action's name, so it remains valid if the policy is renamed.
     Policy,
     /// The settings of a message provider, or its password; bound to its channel and name.
     Provider,
@@ -146,7 +146,7 @@ pub struct Sealed {
 }
 
 impl Sealed {
-    /// Formats the secret for client-visible values as `<key id>:<hex nonce>:<hex ciphertext>`.
+    /// Formats the encrypted secret as `<key id>:<hex nonce>:<hex ciphertext>`, for use in values shown to clients.
     #[must_use]
     pub fn to_text(&self) -> String {
         format!("{}:{}:{}", self.key.0, HEXLOWER.encode(&self.nonce), HEXLOWER.encode(&self.ciphertext))
@@ -171,8 +171,8 @@ impl fmt::Debug for Sealed {
 
 /// A PIN as it is stored: salted HMAC-SHA-256 under a key derived from the cluster key.
 ///
-/// A hash cannot be recomputed without the PIN. When the cluster key is replaced, the PIN key derived from it is
-/// therefore kept as a cluster secret under the new one ([`crate::decide::cluster::key_rotation`]).
+/// A hash cannot be recomputed without the PIN, so key rotation retains the old PIN key as a cluster secret, encrypted
+/// with the new cluster key (see [`crate::decide::cluster::key_rotation`]).
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PinHash {
     /// The cluster key from which the MAC key was derived.
@@ -396,7 +396,7 @@ impl Keyring {
     /// Returns a keyed hash of `text` that is the same on all nodes and reveals nothing without the cluster key.
     pub fn fingerprint(&self, text: &[u8]) -> Result<[u8; 32], SealError> {
         let key = self.pin_key(self.active).ok_or(SealError::UnknownKey(self.active))?;
-        // The label is longer than a salt, which separates fingerprints from PIN hashes.
+        // The label provides domain separation from PIN hashes, because it is longer than their salt.
         Ok(hmac_sha256(key, &[b"tessera fingerprint 1", text]))
     }
 

@@ -79,7 +79,6 @@ pub struct CheckSerialFree {
     pub serial: String,
 }
 
-/// The answer to [`CheckSerialFree`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SerialProposal {
     /// Whether the requested serial number is free.
@@ -169,7 +168,7 @@ mod tests {
         assert_eq!(candidate_serial("P", 123_456_789, SUFFIX_LEN, &mut random), "P123456789");
     }
 
-    /// Once all sixteen values of the random digit are taken, the sequence number must increase.
+    /// Once the random hex digit has no unused values left, the sequence number must increase.
     #[test]
     fn taken_serials_are_not_generated_again() {
         let mut state = TestState::new();

@@ -40,12 +40,12 @@ pub struct AuditRetention {
     pub rows: Option<u64>,
 }
 
-/// All stored entries, with typed access. A value that does not parse counts as absent, as in LinOTP.
+/// Typed access to the stored settings. As in LinOTP, a value that cannot be parsed is treated as unset.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     entries: BTreeMap<SettingKey, Arc<SettingV1>>,
-    /// The same entries, sorted by key length first. Each login looks up several keys, and this avoids most string
-    /// comparisons.
+    /// The same entries, sorted primarily by key length so that lookups skip most string comparisons. This matters
+    /// because each login looks up several keys.
     by_length: Vec<(SettingKey, Arc<SettingV1>)>,
     /// Cached, because most logins need it.
     default_realm: Option<RealmName>,
@@ -56,7 +56,7 @@ pub struct Settings {
 pub enum LastAccess<'a> {
     Off,
     Exact,
-    /// Recorded with only the precision of this strftime format.
+    /// Times are truncated to the precision of this strftime format.
     Coarse(&'a str),
 }
 
@@ -82,7 +82,6 @@ pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
 }
 
 impl Settings {
-    /// Adds or replaces an entry.
     pub fn insert(&mut self, key: SettingKey, entry: Arc<SettingV1>) {
         let is_default_realm = key.as_str() == DEFAULT_REALM;
         let position = self.position(key.as_str()).map_or_else(|free| free..free, |taken| taken..taken + 1);
@@ -208,7 +207,7 @@ impl Settings {
         seconds
     }
 
-    /// `PrependPin`: the PIN precedes the OTP.
+    /// `PrependPin`: whether the PIN precedes the OTP.
     #[must_use]
     pub fn prepends_pin(&self) -> bool {
         self.flag("PrependPin", true)
@@ -285,19 +284,19 @@ impl Settings {
         self.strict_flag("splitAtSign", true)
     }
 
-    /// `PassOnUserNotFound`: unknown users are accepted.
+    /// `PassOnUserNotFound`: whether unknown users are accepted.
     #[must_use]
     pub fn passes_unknown_users(&self) -> bool {
         self.strict_flag("PassOnUserNotFound", false)
     }
 
-    /// `PassOnUserNoToken`: users without a token are accepted.
+    /// `PassOnUserNoToken`: whether users without a token are accepted.
     #[must_use]
     pub fn passes_users_without_token(&self) -> bool {
         self.strict_flag("PassOnUserNoToken", false)
     }
 
-    /// `user_lookup_cache.enabled` and `.expiration` in seconds; `None` if caching is disabled.
+    /// `user_lookup_cache.expiration`: the cache lifetime in seconds, or `None` if `user_lookup_cache.enabled` is off.
     #[must_use]
     pub fn user_cache_seconds(&self) -> Option<u64> {
         self.cache_seconds("user_lookup_cache")

@@ -1,7 +1,7 @@
 //! Size limits for stored strings. Every decision is checked before commit, because nodes keep all records in memory.
 //!
-//! Individual requests may impose lower limits. An oversized value stored by an earlier version may stay or shrink, so
-//! that its record remains editable.
+//! Individual requests may impose lower limits. An oversized value stored by an earlier version is accepted as long as
+//! it does not grow, so that its record remains editable.
 
 use crate::decision::Refusal;
 use crate::record::{
@@ -173,7 +173,7 @@ fn visit_info(info: &TokenInfo, visit: FieldVisitor<'_>) {
         };
         visit("token info key", name.len(), NAME_MAX);
         visit(name, length, limit);
-        // An oversized value stored by an earlier version must not use up the total limit.
+        // Cap each length, so that an oversized value from an earlier version cannot exhaust the overall limit.
         total = total.saturating_add(name.len().min(NAME_MAX) + length.min(limit));
     }
     visit("token information", total, TEXT_MAX);

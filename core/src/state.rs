@@ -7,7 +7,6 @@ use crate::user::Serial;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// A record with its metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub revision: Revision,
@@ -27,7 +26,7 @@ pub type TokenScanVisitor<'a, 's> =
 /// Reads the current token's usage. May be called only once.
 pub type ReadUsage<'a> = &'a mut dyn FnMut() -> UsageV1;
 
-/// A pinned version of the replicated state.
+/// A read-only snapshot of the replicated state.
 pub trait StateRead {
     fn record(&self, key: &Key) -> Option<Slot>;
     /// Returns an index's revision and its members in key order. An index that was never populated has revision 0.

@@ -60,7 +60,7 @@ pub(crate) struct TestState {
     pub(crate) caller: Caller,
     /// The users that resolver queries return.
     pub(crate) directory: Vec<DirectoryUser>,
-    /// Answers that take precedence over the directory.
+    /// Canned answers, which are used instead of querying `directory`.
     pub(crate) answers: Vec<(Question, Answer)>,
     /// Resolvers that are simulated as unreachable.
     pub(crate) unavailable: BTreeSet<ResolverSpec>,
@@ -232,12 +232,12 @@ impl TestState {
         }
     }
 
-    /// Stores a record outside of any request.
+    /// Stores a record directly, without running a request.
     pub(crate) fn put(&mut self, key: Key, record: Record) {
         self.write(vec![(key, Some(record))]);
     }
 
-    /// Removes a record outside of any request.
+    /// Removes a record directly, without running a request.
     pub(crate) fn delete(&mut self, key: Key) {
         self.write(vec![(key, None)]);
     }
@@ -266,7 +266,7 @@ impl TestState {
         }
     }
 
-    /// Changes a token's definition outside of any request.
+    /// Modifies a token's definition directly, without running a request.
     #[track_caller]
     pub(crate) fn change_token(&mut self, serial: &str, change: impl FnOnce(&mut TokenV1)) {
         let mut token = self.token(serial);
@@ -274,7 +274,7 @@ impl TestState {
         self.put(Key::Token(Serial::from(serial)), Record::Token(token));
     }
 
-    /// Changes a token's usage outside of any request.
+    /// Modifies a token's usage directly, without running a request.
     pub(crate) fn change_usage(&mut self, serial: &str, change: impl FnOnce(&mut UsageV1)) {
         let mut usage = self.usage(serial);
         change(Arc::make_mut(&mut usage));
@@ -331,7 +331,7 @@ impl TestState {
         }
     }
 
-    /// Decides a request without committing it, answering its questions.
+    /// Evaluates a request and answers any questions it raises, but does not commit the result.
     #[track_caller]
     pub(crate) fn decide<R: Request>(&mut self, request: &R) -> Decision<R::Reply> {
         let mut answers: Vec<(Question, Answer)> = Vec::new();
@@ -478,7 +478,7 @@ impl TestState {
         let left = before.as_ref().map(|slot| indexes_of(&slot.record)).unwrap_or_default();
         let new_indexes = record.as_ref().map(indexes_of).unwrap_or_default();
         for index in left.difference(&new_indexes) {
-            let (at, members) = self.indexes.get_mut(index).expect("a member's index exists");
+            let (at, members) = self.indexes.get_mut(index).expect("the index should exist");
             members.remove(&key);
             *at = revision;
             if members.is_empty() {

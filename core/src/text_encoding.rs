@@ -27,7 +27,7 @@ pub fn decode_text(file: Vec<u8>, label: &str) -> Result<String, EncodingError> 
     if let Some(text) = decode_utf16(&file) {
         return text.ok_or(EncodingError::Mismatch("UTF-16"));
     }
-    // Try UTF-8 regardless of the label. Other encodings are rarely valid UTF-8 by chance.
+    // Try UTF-8 regardless of the label, since text in other encodings rarely happens to be valid UTF-8.
     let file = match String::from_utf8(file) {
         Ok(text) => return Ok(text),
         Err(problem) => Zeroizing::new(problem.into_bytes()),
@@ -54,7 +54,7 @@ fn decode_utf16(file: &[u8]) -> Option<Option<String>> {
     match file {
         [0xff, 0xfe, text @ ..] => Some(units(text, u16::from_le_bytes)),
         [0xfe, 0xff, text @ ..] => Some(units(text, u16::from_be_bytes)),
-        // Without a BOM, rely on the first character being ASCII, which has one zero byte.
+        // Without a BOM, assume that the first character is ASCII. Its zero byte then reveals the byte order.
         [first, 0, ..] if *first != 0 => Some(units(file, u16::from_le_bytes)),
         [0, second, ..] if *second != 0 => Some(units(file, u16::from_be_bytes)),
         _ => None,

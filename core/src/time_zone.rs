@@ -172,7 +172,7 @@ mod tests {
         }
     }
 
-    /// ISO 8601: an offset with a plus sign is ahead of UTC. At 20:30 UTC it is 21:30 one hour east.
+    /// In ISO 8601, a positive offset is ahead of UTC, so 20:30 UTC is 21:30 in UTC+1.
     #[test]
     fn utc_offsets_use_iso_sign_convention() {
         for (text, stored, hour, minute) in [

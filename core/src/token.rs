@@ -99,7 +99,7 @@ pub trait TokenRules: Sync {
         true
     }
 
-    /// Checks an OTP. Read-only.
+    /// Verifies an OTP without changing any state.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError>;
 
     /// Returns true if the OTP is the most recently accepted one. Types that cannot tell return false.
@@ -108,8 +108,8 @@ pub trait TokenRules: Sync {
         Ok(false)
     }
 
-    /// Advances the token past an accepted OTP. Only this method and enrollment write counters, and this method never
-    /// lowers one.
+    /// Advances the token's counter past an accepted OTP and never decreases it. Apart from enrollment, this is the
+    /// only place where counters are written.
     fn advance(&self, usage: &mut UsageV1, proof: Proof) {
         usage.next_counter = usage.next_counter.max(proof.counter.saturating_add(1));
         if let Some(shift) = proof.time_shift {
@@ -161,7 +161,7 @@ pub trait TokenRules: Sync {
         Ok(None)
     }
 
-    /// Returns true if a request by serial with `data` or `challenge` triggers a challenge without a PIN.
+    /// Returns true if a request with a serial and either `data` or `challenge` needs no PIN to trigger a challenge.
     fn is_challenged_without_pin(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
         let _ = (cx, token);
         Ok(false)
@@ -306,7 +306,7 @@ impl dyn TokenRules {
     }
 }
 
-/// Maps a corrupt token to a refusal, and a missing cluster key to a node fault, so that the node does not reply.
+/// A corrupt token results in a refusal. A missing cluster key is a node fault, so the node does not reply.
 impl From<TokenError> for Stop {
     fn from(cause: TokenError) -> Self {
         match cause {
@@ -355,7 +355,7 @@ pub fn device_pin(
     }
 }
 
-/// The registry: every type's variant and rules.
+/// Defines the registry, which maps each token type to its rules.
 macro_rules! token_types {
     ($($variant:ident => $rules:path;)*) => {
         impl TokenType {

@@ -4,7 +4,7 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode
 
 pub const SECRET_MASK: &str = "********";
 
-/// A URL split around its password.
+/// A URL split into its password and the parts before and after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UrlParts<'a> {
     /// Scheme and user.
@@ -23,7 +23,7 @@ impl<'a> UrlParts<'a> {
         let rest = url.get(begin..)?;
         let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
         let authority = rest.get(..end)?;
-        // An unescaped slash in a password ends the authority too early, but the password must still be found.
+        // Also find passwords that contain an unescaped slash, which would normally end the URL's authority.
         let is_cut = || {
             let (_, port) = authority.rsplit_once(':')?;
             (!port.bytes().all(|byte| byte.is_ascii_digit()) && !port.ends_with(']')).then_some(rest)

@@ -1,4 +1,4 @@
-//! Read access to the replicated state that records what was read.
+//! Read access to the replicated state, with tracking of every read.
 //!
 //! Everything that a decision reads through a [`View`], including absent records, automatically becomes a precondition
 //! of its transaction.

@@ -1,4 +1,4 @@
-//! Searches the audit log and reports in this node's history, marking each row as verified or not.
+//! Searches the audit log and reports stored on this node, and indicates whether each row could be verified.
 //!
 //! Searches never block the Raft log. They read rows that are already written, run on blocking threads, and are limited
 //! to a few at a time.
@@ -51,7 +51,7 @@ pub struct AuditLogRow {
     pub proven: bool,
 }
 
-/// This node's history up to a fixed row.
+/// Reads this node's history up to the row that was newest when the reader was created.
 #[derive(Clone, Debug)]
 pub struct AuditLogReader {
     node: Node,
@@ -171,7 +171,7 @@ impl AuditLogReader {
         .await
     }
 
-    /// Returns the chain position just before a row, or before the oldest retained row.
+    /// Returns the chain position just before row `number`, or before the oldest retained row if it was pruned.
     pub async fn head_before(&self, number: u64) -> Result<HistoryHead, SearchError> {
         self.read(move |audit_log| {
             let anchor = audit_log.history.anchor();

@@ -1,12 +1,12 @@
 //! Audit log retention.
 //!
-//! The limits are `audit.retention_days` and `audit.retention_rows` in the system configuration, and the disk space: a
-//! full disk would stop the node, and all nodes fill up together.
+//! The log is limited by the `audit.retention_days` and `audit.retention_rows` settings and by free disk space. A full
+//! disk stops a node, and the log grows at the same rate on all nodes.
 //!
-//! All nodes must remove the same rows, so removal is replicated: the leader finds the last row beyond the limits,
-//! recomputes the chain up to there, and commits that row's number and hash like any other change. A node removes only
-//! what it has applied, and only if its own row has that hash. Nodes with different limits could neither repair nor
-//! compare each other's audit logs.
+//! All nodes must remove the same rows, or they could not compare or repair each other's audit logs. Removal is
+//! therefore replicated: the leader finds the last row to remove, recomputes the hash chain up to it, and commits its
+//! number and hash like any other change. A node removes only rows that it has applied, and only if its own copy of
+//! that last row has the committed hash.
 
 use std::time::Duration;
 
@@ -67,8 +67,8 @@ pub(crate) async fn enforce(node: Node) {
 
 /// Returns the row limit that applies while the disk is almost full.
 ///
-/// The log then stops growing: it keeps as many rows as there were when the disk became almost full, and at least a
-/// million. sled reuses the space of removed rows for new ones.
+/// The log is capped at the number of rows it had when space ran low, or at one million if that is higher. It then
+/// stops growing on disk, because sled reuses the space freed by removed rows.
 fn low_disk_row_limit(node: &Node, before: Option<u64>) -> Option<u64> {
     let space = node.store().disk_space().filter(DiskSpace::is_low)?;
     let state = node.store().view();

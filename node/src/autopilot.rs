@@ -21,7 +21,7 @@ use self::plan::{AutopilotSettings, ClusterView, Step};
 pub use self::zone_warnings::ZoneWarning;
 use crate::node::Node;
 
-/// How often to compare actual and desired membership, which is a cheap check.
+/// How often to compare the actual and desired membership. The comparison is cheap.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval for polling the members' status.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -142,7 +142,7 @@ pub enum MembershipState {
     Leaving(Option<String>),
 }
 
-/// The members as this node sees them, and pending changes.
+/// This node's view of the cluster membership, including pending changes.
 #[derive(Clone, Debug)]
 pub struct Members {
     /// All members, including nodes that are joining.
@@ -151,7 +151,7 @@ pub struct Members {
     pub expected: Vec<u64>,
     /// Nodes that have a join token but have not joined yet.
     pub invited: Vec<u64>,
-    /// How many more voters may fail, or `None` if quorum is already lost.
+    /// The number of additional voter failures that the cluster can tolerate, or `None` if it has no quorum.
     pub tolerates: Option<usize>,
     /// Problems with how the voters are spread over zones.
     pub zone_warnings: Vec<ZoneWarning>,
@@ -203,7 +203,7 @@ impl Node {
         let (mut voters, live) = voters_and_live(&answers);
         if !record.nodes.contains_key(&node) {
             let known = format_id_list(answers.iter().map(|status| status.id));
-            return Err(ChangeRefused(format!("there is no node {node} to remove: the members are {known}")));
+            return Err(ChangeRefused(format!("cannot remove unknown node {node}; current members: {known}")));
         }
         // Nodes already being removed no longer count.
         voters.retain(|id| *id == node || matches!(record.nodes.get(id), Some(NodeEntry::Member(_))));

@@ -8,7 +8,7 @@ use crate::disk_and_clock::NodeHealth;
 use crate::node::{Fatal, Node};
 
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
-/// Records removed in one transaction.
+/// Maximum number of records to remove in one transaction.
 const EXPIRY_BATCH_SIZE: usize = 256;
 const STORE_INTERVAL: Duration = Duration::from_secs(1);
 

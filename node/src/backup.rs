@@ -33,7 +33,6 @@ use crate::file;
 use crate::keys::{ClusterKeys, KeyFileError, KeyLineProblem};
 use container::{Decryptor, Sealer};
 
-/// Maximum size of an included cluster key file.
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
 
 #[derive(Debug, thiserror::Error)]
@@ -57,7 +56,7 @@ pub enum BackupError {
     },
     /// The cluster key cannot be included in a backup that is protected only by a passphrase.
     #[error(
-        "the cluster key can be included only in a backup that is encrypted with a backup key file, not with a passphrase"
+        "to include the cluster key, encrypt the backup with a backup key file instead of a passphrase"
     )]
     KeyUnderPassphrase,
     /// The included key file cannot be read.
@@ -131,7 +130,7 @@ impl BackupWriter {
         let out = file::create_private(&temp_path).map_err(io_error("write", &temp_path))?;
         let result = Sealer::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
         let sealer = result.inspect_err(|_| {
-            // Best effort: the original error matters more.
+            // Ignore a failed cleanup, because the original error is the one to report.
             let _ = std::fs::remove_file(&temp_path);
         })?;
         let mut writer = Self { path: path.to_owned(), temp_path, sealer };

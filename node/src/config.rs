@@ -27,7 +27,6 @@ pub use self::values::{Origin, Problem, environment_name};
 use crate::file;
 use crate::tls::TlsFiles;
 
-/// Maximum size of the configuration file.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// Every configuration key, with the type used to parse its environment variable.
@@ -132,7 +131,7 @@ pub enum ConfigError {
     #[error("{path} is invalid:{}", format_problems(.problems))]
     Problems {
         path: PathBuf,
-        /// In file order.
+        /// The problems, in the order in which they appear in the file.
         problems: Vec<Problem>,
     },
 }
@@ -194,8 +193,8 @@ impl NodeConfig {
         if problems.is_empty() { Ok(config) } else { Err(problems) }
     }
 
-    /// Reads only `cluster.join` from a configuration file, because the files that other keys refer to exist only on
-    /// nodes. Returns an empty list if the file does not exist.
+    /// Reads only `cluster.join` from a configuration file, or returns an empty list if the file does not exist.
+    /// Other keys are skipped, because they refer to files that exist only on nodes.
     pub fn addresses(path: &Path) -> Result<Vec<String>, ConfigError> {
         let content = match file::read(path, FILE_BYTES_MAX) {
             // A missing directory may be a typo, so it must not be treated as an empty node list.
@@ -215,7 +214,7 @@ impl NodeConfig {
         Err(ConfigError::Problems { path: path.to_owned(), problems: reader.problems })
     }
 
-    /// Defaults the member list to this node alone, or checks that the list is consistent with this node's settings.
+    /// Checks the member list against this node's settings. An empty list defaults to just this node.
     fn complete_members(&mut self, reader: &mut Reader<'_>) {
         if self.members.is_empty() {
             self.members.push(MemberConfig {
@@ -381,7 +380,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     let disabled_controllers =
         reader.take("http.disabled_controllers").unwrap_or_else(|| vec!["gettoken".to_owned()]);
     if !disabled_controllers.iter().all(|name| CONTROLLERS.contains(&name.as_str())) {
-        let known = format!("expected a list of any of {}", CONTROLLERS.join(", "));
+        let known = format!("expected a list with values from: {}", CONTROLLERS.join(", "));
         reader.reject("http.disabled_controllers", &known);
     }
     HttpSection {
@@ -403,7 +402,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
 fn read_compatibility(reader: &mut Reader<'_>) -> Vec<String> {
     let requested: Vec<String> = reader.take("http.compatibility").unwrap_or_default();
     if !requested.iter().all(|name| matches!(name.as_str(), "getsession" | "privacyidea")) {
-        reader.reject("http.compatibility", "expected a list of any of getsession, privacyidea");
+        reader.reject("http.compatibility", "expected a list with values from: getsession, privacyidea");
     }
     requested
 }

@@ -21,9 +21,8 @@ use crate::run::RunError;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_DELAY: Duration = Duration::from_secs(30);
-/// Tokens per transaction.
+/// Number of tokens to migrate in one transaction.
 const BATCH_SIZE: usize = 64;
-/// Audit rows read per batch.
 const READ_BATCH_ROWS: usize = 1024;
 
 /// A migration failed and will be retried.
@@ -113,7 +112,7 @@ async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
         tracing::warn!(
             moved = counts.moved,
             doubtful = counts.ambiguous,
-            "tokens were in realms they do not belong to; `tessera audit search --action upgrade` lists them"
+            "found tokens in the wrong realms; list them with `tessera audit search --action upgrade`"
         );
     }
     Ok(())

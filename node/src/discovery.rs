@@ -59,7 +59,6 @@ impl Discovery {
         Ok(())
     }
 
-    /// Stops listening.
     pub async fn close(self) {
         self.store.shutdown().await;
         if let Err(error) = std::fs::remove_dir_all(&self.temp_dir) {

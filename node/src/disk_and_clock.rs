@@ -22,7 +22,7 @@ pub enum HealthWarning {
     Clock(i64),
 }
 
-/// Like [`warnings`], but structured, for callers that format their own messages.
+/// Like [`warnings`], but returns structured values for callers that format their own messages.
 #[must_use]
 pub fn health_warnings(member: &NodeStatus) -> Vec<HealthWarning> {
     let health = NodeHealth::from_announcement(&member.announcement);
@@ -31,7 +31,6 @@ pub fn health_warnings(member: &NodeStatus) -> Vec<HealthWarning> {
     disk.into_iter().chain(clock.then_some(HealthWarning::Clock(health.clock_offset_ms))).collect()
 }
 
-/// The state of a node's disk and clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NodeHealth {
     /// `None` if the operating system does not report it.
@@ -73,7 +72,7 @@ impl NodeHealth {
         let mut warnings = Vec::new();
         if let Some(disk) = self.disk.filter(|_| disk) {
             let free = disk.free / (1024 * 1024);
-            warnings.push(format!("the disk is almost full: {free} MiB are free"));
+            warnings.push(format!("the disk is almost full: {free} MiB free"));
         }
         if clock {
             let seconds = self.clock_offset_ms.unsigned_abs() / 1000;
@@ -108,7 +107,7 @@ mod tests {
         };
         assert_eq!(
             unhealthy.warnings(),
-            ["the disk is almost full: 7 MiB are free", "the clock is 86400 s ahead"]
+            ["the disk is almost full: 7 MiB free", "the clock is 86400 s ahead"]
         );
     }
 }

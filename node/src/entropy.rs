@@ -15,7 +15,7 @@ thread_local! {
 #[error("failed to get random bytes from the operating system")]
 pub struct NoEntropy;
 
-/// Returns random bytes from a dedicated system call. Used for cluster and backup keys.
+/// Returns random bytes straight from the operating system, bypassing the pool. Used for cluster and backup keys.
 pub fn bytes<const N: usize>() -> Result<[u8; N], NoEntropy> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(|_| NoEntropy)?;

@@ -1,4 +1,4 @@
-//! Files that hold secrets: readable by their owner only, written once, never echoed.
+//! Files that hold secrets. Only their owner can read them, and their contents never appear in error messages.
 
 use std::fs::{DirBuilder, File, OpenOptions, Permissions};
 use std::io::{self, Read, Write};
@@ -9,7 +9,6 @@ use zeroize::Zeroizing;
 
 /// Mode of a secret file: only its owner may read and write it.
 const SECRET_MODE: u32 = 0o600;
-/// The group and other permission bits.
 const GROUP_OTHER_ACCESS: u32 = 0o077;
 /// The permission bits for users other than the owner and group.
 const OTHERS_ACCESS: u32 = 0o007;
@@ -44,16 +43,16 @@ pub fn restrict_dir(path: &Path) -> io::Result<Option<u32>> {
 pub enum FileError {
     #[error("cannot {action} {path}")]
     Io {
-        /// `read` or `write`.
+        /// The operation that failed: `read` or `write`.
         action: &'static str,
         path: PathBuf,
         #[source]
         source: io::Error,
     },
-    /// Group or others may access the file.
-    #[error("{path} has mode {mode:o}, but only its owner may access it: chmod 600 {path}")]
+    /// Users other than the owner have access to the file.
+    #[error("{path} has mode {mode:o}, but must be accessible only to its owner; run chmod 600 {path}")]
     Exposed { path: PathBuf, mode: u32 },
-    #[error("{path} is longer than {limit} bytes")]
+    #[error("{path} is larger than {limit} bytes")]
     TooLong {
         path: PathBuf,
         /// The limit in bytes.

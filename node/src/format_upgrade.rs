@@ -17,7 +17,7 @@ pub(crate) async fn raise_level(node: Node) {
         }
         let Some(level) = node.store().available_format_upgrade().await else { continue };
         match node.run_internal("format-level", RaiseFormatLevel { level }).await {
-            Ok(Ok(())) => tracing::info!(level, "raised the format level, which all members now support"),
+            Ok(Ok(())) => tracing::info!(level, "raised the format level now that all members support it"),
             Ok(Err(refusal)) => tracing::debug!(error = %refusal, "failed to raise the format level"),
             Err(error) => tracing::debug!(error = %error, "failed to raise the format level"),
         }

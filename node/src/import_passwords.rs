@@ -20,7 +20,7 @@ pub enum HashError {
     #[error(transparent)]
     Entropy(#[from] entropy::NoEntropy),
     /// A password exceeds the maximum length accepted at login.
-    #[error("the password of {0} is longer than 512 bytes")]
+    #[error("the password for {0} is longer than 512 bytes")]
     Password(String),
     #[error("task cancelled because the node is shutting down")]
     Interrupted(#[from] tokio::task::JoinError),
@@ -36,12 +36,12 @@ const HASH_BYTES: usize = 106;
 pub enum PasswordFormatError {
     /// The password would be stored in plaintext, and the user could not log in.
     #[error(
-        "the password of {0} is not a supported hash; if the file has plaintext passwords, set \
+        "the password for {0} is not a supported hash; if the file has plaintext passwords, set \
          passwords_in_plaintext or pass --plaintext-passwords"
     )]
     Plain(String),
     /// A password declared as plaintext is already a hash. Hashing it again would make that hash the password.
-    #[error("the password of {0} is already a hash, but was declared as plaintext")]
+    #[error("the password for {0} is already a hash, but was declared as plaintext")]
     Hashed(String),
     /// The file has too many users. This is checked up front, because hashing their passwords would take minutes.
     #[error(transparent)]
@@ -112,7 +112,7 @@ fn hash_user_password(
     dry_run: bool,
 ) -> Result<ManagedUser, HashError> {
     if is_placeholder(&user.password) {
-        // Otherwise anyone could log in with the placeholder.
+        // Clear the placeholder, or anyone could use it as the password.
         user.password.clear();
         return Ok(user);
     }

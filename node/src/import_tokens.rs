@@ -30,7 +30,6 @@ const BATCH_WITH_OWNERS: usize = 50;
 const RETRY_TIMEOUT: Duration = Duration::from_secs(45);
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
-/// An uploaded token file.
 #[derive(Debug)]
 pub struct TokenFile {
     pub format: Format,
@@ -65,7 +64,7 @@ impl ImportJob {
 
 /// Yields tokens in batches and frees their memory as it goes, to make room for the stored tokens.
 struct DrainBatches {
-    /// In reverse order.
+    /// The remaining rows, in reverse order.
     rows: Vec<Row>,
     batch: usize,
 }
@@ -108,7 +107,7 @@ impl Node {
     /// Parses a token file on a blocking thread, because files are large and PSKC key derivation is slow.
     pub async fn read_tokens(&self, file: TokenFile) -> Result<ParsedTokens, ImportError> {
         let failed = |problem: &str| ImportError { line_number: 1, problem: problem.to_owned().into() };
-        // Seed from the file's content, so that generated serials are the same if the file is imported again.
+        // Derive the entropy from the file's content, so that importing it again generates the same serials.
         let entropy = run_blocking(|| self.keyring().fingerprint(file.text.expose().as_bytes()));
         let entropy = entropy.map_err(|_| failed("this node has no active cluster key"))?;
         let reading = tokio::task::spawn_blocking(move || {

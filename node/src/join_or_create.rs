@@ -1,8 +1,8 @@
 //! Joins or creates a cluster, and detects when this node has been rejected or removed.
 //!
-//! A node with an empty data directory stays passive until the cluster has admitted that specific directory. It asks
-//! its known peers, and one of them decides in a transaction, so two directories never share an ID even if replies are
-//! lost. A node creates a cluster only when told to, and only if none of its peers belongs to one.
+//! A node with an empty data directory stays passive until the cluster has admitted that directory. It sends a join
+//! request to its peers. Admission is a transaction, so two directories never share an ID, even if replies are lost.
+//! A node creates a cluster only when told to, and only if none of its peers belongs to one.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -99,7 +99,7 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
         let should_bootstrap = intent.bootstrap && may_bootstrap(&node, &intent, &round, start);
         match round {
             JoinOutcome::Refused(reason) => return stop_rejected(&node, reason),
-            // A node that is being admitted is also contacted by the cluster, but it has peers configured.
+            // Check for configured peers, because the cluster also contacts a node that is joining normally.
             JoinOutcome::NoCluster | JoinOutcome::Unreachable
                 if (intent.bootstrap || intent.peers.is_empty())
                     && node.store().is_claimed_by_other_cluster() =>

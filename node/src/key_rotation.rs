@@ -18,13 +18,13 @@ use crate::node::Node;
 
 /// How often the key file is read again.
 const KEY_FILE_INTERVAL: Duration = Duration::from_secs(2);
-/// Keys removed from the file are checked for remaining uses once per this many reloads.
+/// Number of reloads between checks of whether the keys removed from the file are still in use.
 const RECHECK_ROUNDS: u32 = 15;
 /// How often the leader checks for secrets to re-encrypt.
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
 /// Retry delay after a pass that could not re-encrypt every secret.
 const RESEAL_RETRY: Duration = Duration::from_secs(30);
-/// Records re-encrypted per transaction, which keeps it to a few tens of kilobytes.
+/// Number of records to re-encrypt at once. Keeps each transaction to a few tens of kilobytes.
 const BATCH_SIZE: usize = 64;
 /// Limit on records collected per scan of the state.
 const SCAN_LIMIT: usize = 4096;
@@ -73,7 +73,7 @@ impl Node {
     pub async fn check_key_on_all_nodes(&self, id: KeyId) -> Result<(), String> {
         let Some(own) = self.keyring().check_value(id).map(|check| hex(&check)) else {
             return Err(format!(
-                "this node does not hold key {}: add it to the key file of every node first",
+                "this node does not have key {}: add it to the key file of every node first",
                 id.0
             ));
         };
@@ -90,7 +90,7 @@ impl Node {
         let mut problems = Vec::new();
         for (nodes, problem) in [
             (missing, "it is missing on"),
-            (different, "a different key has this id on"),
+            (different, "its id refers to a different key on"),
             (unreachable, "there is no response from"),
         ] {
             if !nodes.is_empty() {
@@ -101,7 +101,7 @@ impl Node {
             return Ok(());
         }
         Err(format!(
-            "key {} cannot be made current: {}; every node needs the same key file, and reloads it automatically",
+            "key {} cannot be activated: {}; copy the same key file to every node (it is reloaded automatically)",
             id.0,
             problems.join(", ")
         ))
@@ -150,7 +150,7 @@ pub(crate) async fn watch_key_file(node: Node) {
     }
 }
 
-/// Drops removed keys that are no longer needed. Returns the others, which stay in memory.
+/// Drops the keys in `removed` that are no longer needed, and returns the ones that must stay in memory.
 async fn drop_unneeded(node: &Node, removed: Vec<KeyId>) -> Vec<KeyId> {
     // Without a barrier, a committed record that still needs the key could be missed.
     let Ok(state) = node.store().barrier().await else { return Vec::new() };

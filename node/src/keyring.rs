@@ -38,7 +38,7 @@ struct CachedKeyring {
 pub(crate) struct KeyFileChanges {
     /// Keys that are new in the file.
     pub(crate) added: Vec<KeyId>,
-    /// Keys no longer in the file but still held.
+    /// Keys that have been removed from the file but are still in memory.
     pub(crate) removed: Vec<KeyId>,
     /// Whether a key's value in the file has changed. Such changes are ignored.
     pub(crate) has_changed_key: bool,
@@ -55,8 +55,8 @@ impl NodeKeys {
         self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the keyring for a state. If a key is missing, which [`crate::keys::check`] detects, only operations
-    /// that need that key fail.
+    /// Returns the keyring for a state. If a key is missing, only the operations that need it fail. Use
+    /// [`crate::keys::check`] to detect that case.
     pub(crate) fn keyring_for(&self, state: &dyn StateRead) -> Arc<Keyring> {
         let revision = key_rotation::key_revision(state);
         let ready = self.cached.load();

@@ -28,7 +28,6 @@ use crate::file;
 
 const FIRST_LINE: &str = "tessera-cluster-key 1";
 const KEY_BYTES: usize = 32;
-/// Larger files are rejected.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 /// The replicated secret used to check that a node has the cluster's key.
 const KEY_CHECK: &str = "key-check";
@@ -59,7 +58,7 @@ pub enum KeyLineProblem {
     #[error("duplicate entry")]
     Duplicate,
     /// There is no `active` line, or no key with its id.
-    #[error("there is no usable 'active' line")]
+    #[error("the 'active' line is missing or invalid")]
     NoActive,
 }
 
@@ -242,7 +241,6 @@ impl ClusterKeys {
         text
     }
 
-    /// Builds a keyring from these keys.
     #[must_use]
     pub fn keyring(&self) -> Keyring {
         let mut ring = Keyring::empty(self.active);
@@ -265,7 +263,6 @@ pub fn check(state: &dyn StateRead, keyring: &Keyring) -> KeyCheck {
     }
 }
 
-/// Encodes bytes as lowercase hex.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -19,7 +19,7 @@ impl Node {
     }
 
     fn start_jobs(&self) {
-        // This job cannot be restarted, because it takes ownership of the queue. It only spawns a task per request.
+        // This job owns the queue, so it cannot be restarted. All it does is spawn a task for each request.
         self.spawn(join_or_create::serve_joins(self.clone()));
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);

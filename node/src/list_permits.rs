@@ -8,15 +8,15 @@ use tessera_core::facts::LongList;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
-/// Limit on concurrent long token lists.
+/// Maximum number of large token lists that may be built at the same time.
 const TOKENS_MAX: usize = 1;
 /// Limit on concurrent searches that may return all users of a resolver. Two, so that a user search is not blocked by
 /// one slow client.
 const USERS_MAX: usize = 2;
-/// Limit on concurrent long lists of audit or report rows.
+/// Maximum number of large audit or report lists that may be built at the same time.
 const HISTORY_MAX: usize = 1;
-/// How long a user list may hold its permit while no other is free. Token and audit lists have no such limit, because
-/// the help desk does not depend on them.
+/// How long a user list may keep its permit when all permits are taken. Token and audit lists have no time limit,
+/// because the help desk does not depend on them.
 const USERS_TIME_MAX: Duration = Duration::from_secs(300);
 const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -69,7 +69,6 @@ impl ListPermits {
         })
     }
 
-    /// Returns true if any permit is held.
     pub(crate) const fn holds_any(&self) -> bool {
         self.tokens.is_some() || self.users.is_some() || self.history.is_some()
     }
@@ -86,7 +85,7 @@ impl ListLimiter {
         if slot.is_none() {
             let Ok(Ok(permit)) = timeout(self.acquire_timeout, Arc::clone(semaphore).acquire_owned()).await
             else {
-                tracing::warn!(?list, "rejected a long list because another one is still being sent");
+                tracing::warn!(?list, "rejected a large list request because another is in progress");
                 return Err(NoPermit);
             };
             *slot = Some(permit);

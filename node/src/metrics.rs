@@ -14,7 +14,6 @@ use tessera_raft::cluster::DiskSpace;
 const LATENCY_BUCKETS: [f64; 12] =
     [0.000_5, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.25, 1.0, 2.5, 5.0];
 
-/// The Prometheus metrics of one node.
 #[derive(Clone, Debug)]
 pub struct NodeMetrics {
     registry: Registry,
@@ -23,7 +22,7 @@ pub struct NodeMetrics {
     otp_results: IntCounterVec,
     questions: IntCounterVec,
     question_seconds: HistogramVec,
-    /// Pre-resolved series that every login updates, to avoid label lookups.
+    /// The series that every login updates, cached to avoid label lookups.
     hot: HotSeries,
     pub(crate) request_seconds: Histogram,
     pub(crate) expired: IntCounter,
@@ -115,7 +114,7 @@ impl NodeMetrics {
         let _ = self.question_seconds.with_label_values(&["verify_password_hash"]);
     }
 
-    /// Counts a request as committed, or under the given result label.
+    /// Counts a request. `Ok` means that it was committed, and `Err` holds the label for any other result.
     pub(crate) fn count_request(&self, result: Result<(), &str>) {
         match result {
             Ok(()) => self.hot.committed.inc(),
@@ -171,7 +170,7 @@ impl NodeMetrics {
         self.clock_offset.set(offset.copysign(if offset_ms < 0 { -1.0 } else { 1.0 }));
     }
 
-    /// Returns the registry, for exposition and for registering further metrics.
+    /// Returns the registry, so that callers can export the metrics or register more.
     #[must_use]
     pub const fn registry(&self) -> &Registry {
         &self.registry

@@ -162,7 +162,7 @@ impl Node {
     /// Like [`Self::run`], but for list requests whose remaining items are streamed after this call returns.
     ///
     /// # Errors
-    /// Also fails with [`RunError::Busy`] if a long list gets no permit within a few seconds.
+    /// Also fails with [`RunError::Busy`] if the list is large and no permit becomes available within a few seconds.
     pub async fn run_list<R: Request>(
         &self,
         request: R,
@@ -173,7 +173,6 @@ impl Node {
         Ok((reply, PinnedList { node: self.clone(), caller, state, permits }))
     }
 
-    /// Waits for a permit to build a long list.
     pub(crate) async fn acquire_list_permit(&self, list: LongList) -> Result<ListPermits, RunError> {
         let mut permits = ListPermits::default();
         self.inner.runner.list_limiter.acquire(list, &mut permits).await.map_err(|_| RunError::Busy)?;

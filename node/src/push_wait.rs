@@ -29,7 +29,7 @@ impl Node {
             drop(state);
             sleep(POLL_INTERVAL).await;
             timed_out = Instant::now() >= deadline;
-            // Finish with a barrier, so that a partitioned node does not mistake its stale state for a missing answer.
+            // Use a read barrier for the last check, or a partitioned node could miss an answer that was committed.
             state = if timed_out { self.store().barrier().await? } else { self.store().view() };
         }
     }

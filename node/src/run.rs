@@ -49,7 +49,7 @@ pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 /// Time reserved for the commit, capped at a tenth of the request timeout. Answers that arrive later are ignored, and
 /// the decision is made and committed without them.
 const COMMIT_RESERVE: Duration = Duration::from_millis(500);
-/// With fewer pending questions than this, the decision is retried as soon as a decisive answer arrives.
+/// If fewer than this many questions are pending, a decisive answer triggers a retry without waiting for the rest.
 const EAGER_RETRY_LIMIT: usize = 32;
 /// Timeout for a request that fetches long lists from resolvers, and for each of its questions.
 const SLOW_TIMEOUT: Duration = Duration::from_secs(60);
@@ -58,7 +58,7 @@ const COMMIT_GRACE: Duration = Duration::from_millis(250);
 /// Polling interval while a request waits for a message to leave the outbox.
 const OUTBOX_POLL: Duration = Duration::from_millis(25);
 
-/// A request failed without a reply. Released CLIs compare the messages of the first three variants: do not reword them.
+/// A request failed without a reply. Do not reword the first three messages: released CLI versions match on them.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// There is no leader, or the cluster was too slow. Nothing was changed.
@@ -533,8 +533,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         timeout_at(deadline, self.store.barrier()).await.map_err(|_| RunError::Unavailable)?
     }
 
-    /// Returns a state that includes the conflicting change. A deleted record has revision 0, which gives nothing to
-    /// wait for, so a barrier is used instead.
+    /// Returns a state that includes the conflicting change. If the record was deleted, its revision is 0 and cannot
+    /// be waited for, so this falls back to a read barrier.
     async fn state_after(&self, revision: Revision, deadline: Instant) -> Result<Arc<S::State>, RunError> {
         if revision == Revision(0) {
             return self.latest_state(deadline).await;

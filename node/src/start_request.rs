@@ -12,14 +12,12 @@ use tessera_core::secret::SecretText;
 use crate::file::{self, FileError};
 
 const FIRST_LINE: &str = "tessera-start 1";
-/// Maximum size of the request file.
 const BYTES_MAX: u64 = 16 * 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartRequest {
     /// Create a new cluster.
     Init,
-    /// Join an existing cluster.
     Join {
         /// `host:port` addresses of cluster members.
         peers: Vec<String>,

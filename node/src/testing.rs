@@ -10,7 +10,6 @@ use crate::tls;
 pub const CLUSTER_ID: &str = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
 /// Username of the initial administrator in test clusters.
 pub const ADMIN: &str = "admin";
-/// The first administrator's password.
 pub const PASSWORD: &str = "geheim";
 
 /// Writes keys and certificates to a fresh directory, and returns the configuration of a single-node cluster that

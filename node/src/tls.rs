@@ -32,7 +32,6 @@ const CA_VALIDITY: Duration = Duration::days(3650);
 const NODE_VALIDITY: Duration = Duration::days(825);
 /// A node warns at startup if its certificate expires within this many days.
 pub const EXPIRY_WARNING_DAYS: i64 = doctor::EXPIRY_WARNING_DAYS;
-/// Larger files are rejected.
 const PEM_BYTES_MAX: u64 = 256 * 1024;
 
 /// Returns the DNS name that identifies a node of a cluster.
@@ -90,7 +89,7 @@ pub enum TlsError {
     #[error("{path} contains no usable CA certificate")]
     BadCa { path: PathBuf },
     /// The certificate belongs to another node or cluster.
-    #[error("the certificate {certificate} is not for {expected}: create one with `tessera cert node`")]
+    #[error("the certificate {certificate} was not issued for {expected}: create one with `tessera cert node`")]
     WrongNode { certificate: PathBuf, expected: String },
 }
 
@@ -206,7 +205,6 @@ fn dns_san(name: &str) -> Result<SanType, IssueError> {
     name.try_into().map(SanType::DnsName).map_err(|_| IssueError::Host(name.to_owned()))
 }
 
-/// Paths of a node's TLS files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsFiles {
     /// Certificate of the cluster's CA.
@@ -224,7 +222,7 @@ pub struct NodeTls {
     pub private_key_pem: Zeroizing<Vec<u8>>,
     /// Days until the node's certificate or the CA's expires, whichever comes first.
     pub days_left: i64,
-    /// When the two certificates expire.
+    /// The expiry times of the node and CA certificates.
     pub expiry: CertificateExpiry,
 }
 
@@ -389,7 +387,7 @@ mod tests {
 
     const CLUSTER: &str = "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10";
 
-    /// Made by `openssl ecparam -genkey -name prime256v1 -noout`.
+    /// Generated with `openssl ecparam -genkey -name prime256v1 -noout`.
     const OPENSSL_KEY: &str = "-----BEGIN EC PRIVATE KEY-----
 MHcCAQEEICg5Iih3QZ6PnJuxMvA2ko8+4l/GKr8jkov2FLScoVsuoAoGCCqGSM49
 AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/

@@ -30,7 +30,7 @@ impl Default for UserQueues {
 }
 
 impl UserQueues {
-    /// Waits in the named queue, in FIFO order. Dropping the future leaves the queue.
+    /// Waits for its turn in the named FIFO queue. If the future is dropped, the request gives up its place.
     pub(crate) async fn enter(&self, name: &str) -> QueueGuard<'_> {
         // A hash collision only makes two users share a queue.
         let name = self.hasher.hash_one(name);
@@ -128,7 +128,7 @@ mod tests {
         assert_eq!(queues.in_use(), 1);
         drop(first);
         assert_eq!(queues.in_use(), 0);
-        // The holder may also leave before the waiter is cancelled.
+        // Also test the case where the guard is dropped before the waiter is cancelled.
         let first = queues.enter("alice").await;
         let mut second = Box::pin(queues.enter("alice"));
         assert!(tokio::time::timeout(Duration::from_millis(20), &mut second).await.is_err());

@@ -1,7 +1,7 @@
 //! The payload of a log entry: a batch of commands, each encoded by the node that proposed it.
 //!
-//! The leader concatenates encoded commands without decoding them, so a command is encoded once, however many nodes
-//! there are.
+//! The leader concatenates encoded commands without decoding them, so each command is encoded only once, regardless
+//! of the cluster size.
 
 use std::fmt;
 

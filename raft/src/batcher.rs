@@ -3,9 +3,9 @@
 //! The next batch fills while one is in flight, so batches are small when idle and large under load. This requires
 //! acquiring the permit before draining the queue.
 //!
-//! Within one site, a second batch in flight would gain little and halve the batch size, and each batch costs every
-//! node an fsync and several messages. Across sites the round trip dominates, so batches are pipelined (see
-//! `round_trip.rs`).
+//! Within one site, only one batch is in flight. A second would barely reduce latency but halve the batch size, and
+//! each batch costs every node an fsync and several messages. Across sites, the round-trip time dominates, so batches
+//! are pipelined (see `round_trip.rs`).
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};

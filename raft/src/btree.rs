@@ -21,7 +21,7 @@ use self::separators::Separators;
 
 /// A page below this size is merged with a sibling if the result fits.
 const PAGE_BYTES_MIN: usize = PAGE_BYTES / 4;
-/// A branch is split above this number of children. The limit is low in tests to produce deep trees.
+/// A branch with more children than this is split. Tests use a low limit to produce deep trees.
 const CHILDREN_MAX: usize = if cfg!(test) { 8 } else { 24 };
 /// A branch with at most this many children is merged with a sibling if the result fits.
 const CHILDREN_MIN: usize = CHILDREN_MAX / 4;
@@ -51,7 +51,7 @@ impl Default for Node {
 /// An internal node. All children have the same height.
 #[derive(Clone, Debug)]
 struct Branch {
-    /// One key between each pair of children. Kept in its own `Arc` because it changes far less often than they do.
+    /// The keys that separate adjacent children. They have their own `Arc` because they rarely change.
     separators: Arc<Separators>,
     children: Vec<Node>,
 }
@@ -99,7 +99,6 @@ impl PagedMap {
         self.iter_from(&[])
     }
 
-    /// Inserts or replaces the value for `key`.
     pub(crate) fn insert(&mut self, key: &[u8], value: &[u8]) {
         let (is_new, next) = self.root.insert(key, value);
         self.len += usize::from(is_new);
@@ -277,7 +276,7 @@ mod tests {
 
     use super::*;
 
-    /// Uses few keys so that they collide. Values cover both length encodings and include some larger than a page.
+    /// Generates a change to one of a few keys. Values cover both length encodings, and some exceed the page size.
     fn any_change() -> impl Strategy<Value = (Vec<u8>, Option<Vec<u8>>)> {
         let key = proptest::collection::vec(0..4u8, 0..5);
         let length = prop_oneof![4 => 0..100usize, 2 => 240..270usize, 1 => 1000..3000usize];

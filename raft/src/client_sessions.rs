@@ -22,7 +22,7 @@ use crate::mutex::locked;
 use crate::proposer::{CommitError, Proposer};
 use crate::type_config::NodeId;
 
-/// Maximum distance from the oldest pending sequence number. The state machine caches only 4,096 outcomes per session.
+/// How far a sequence number may run ahead of the oldest pending one. Only 4,096 outcomes are cached per session.
 const MAX_SEQUENCE_SPAN: u64 = 4000;
 pub(crate) const MAX_COMMAND_BYTES: usize = 4 * 1024 * 1024;
 
@@ -32,7 +32,6 @@ struct Sequences {
     pending: BTreeSet<u64>,
 }
 
-/// A session and its sequence numbers.
 #[derive(Debug)]
 struct Session {
     id: u64,

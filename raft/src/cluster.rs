@@ -169,7 +169,7 @@ impl Store {
                 Ok(None) if Instant::now() + BARRIER_RETRY_DELAY < deadline => {
                     let mut metrics = self.inner.raft.server_metrics();
                     metrics.mark_unchanged();
-                    // Woken by a change of leader or a timeout.
+                    // Wait for a leader change or the retry delay, whichever comes first.
                     let _ = timeout(BARRIER_RETRY_DELAY, metrics.changed()).await;
                 }
                 Ok(None) | Err(_) => return Err(CommitError::Unavailable),

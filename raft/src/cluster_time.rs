@@ -34,7 +34,7 @@ const MAX_SLEW_PER_TICK_MS: i64 = 50;
 const STEP_MS: i64 = 2000;
 /// How long a difference above [`STEP_MS`] must persist before the leader steps the time.
 const STEP_DELAY_MS: i64 = 10_000;
-/// How long the first leader after a cold start waits for more clocks if the known ones disagree.
+/// If the known clocks disagree after a cold start, the first leader waits this long for more readings.
 const TIE_BREAK_TIMEOUT_MS: i64 = 10_000;
 /// Readings with a longer round trip are too imprecise to use.
 const ROUND_TRIP_MAX_MS: i64 = 1000;
@@ -72,11 +72,11 @@ struct SyncState {
     readings: VecDeque<Reading>,
     /// The other members' wall clocks.
     wall_clocks: BTreeMap<NodeId, Reading>,
-    /// When the difference from the median first exceeded [`STEP_MS`], if it still does.
+    /// When the difference from the median first exceeded [`STEP_MS`]. `None` while it is within that limit.
     skewed_since: Option<i64>,
     /// When the first leader started waiting for a tie-breaking clock.
     tied_since: Option<i64>,
-    /// Whether the wait for a tie-breaking clock timed out, so that the cluster time is unconfirmed.
+    /// True if the cluster time is unconfirmed because the wait for a tie-breaking clock timed out.
     is_provisional: bool,
 }
 
@@ -93,8 +93,8 @@ struct Median {
 enum TieBreaker {
     /// Prefer the clock closer to the current cluster time.
     Offset(i64),
-    /// Prefer the earlier clock, because running ahead does more harm, unless it is behind the state's time. Used while
-    /// the cluster time is unknown.
+    /// Used while the cluster time is unknown. Prefers the earlier clock, because running fast does more harm than
+    /// running slow. The later clock wins only if the earlier one is behind this timestamp of the replicated state.
     State(UnixMillis),
 }
 

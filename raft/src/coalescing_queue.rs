@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::task::yield_now;
 
-/// After this delay any writer wakes the reader, in case the first writer's thread is busy.
+/// If the wakeup is still pending after this long, the next writer sends it. The first writer's thread may be busy.
 const MAX_WAKE_DELAY: Duration = Duration::from_millis(2);
 
 #[derive(Debug)]

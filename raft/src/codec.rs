@@ -16,8 +16,8 @@ const MAGIC: u8 = 0x7E;
 const FORMAT_VERSION: u8 = 1;
 /// Length of the envelope header.
 pub const ENVELOPE_LEN: usize = 12;
-/// Maximum body size in bytes. Well above a batch (128 KiB) or a Raft message (16 MiB), and bounds malicious length
-/// fields.
+/// Maximum body size in bytes, which guards against malicious length fields. It is well above the size of a batch
+/// (128 KiB) or a Raft message (16 MiB).
 pub const MAX_BODY: usize = 64 * 1024 * 1024;
 
 /// The content type of an envelope. The discriminants are part of the stored format and must never change.

@@ -39,7 +39,7 @@ pub struct StoreConfig {
     pub session_idle: Duration,
     /// Interval between state digest comparisons.
     pub checkpoint_interval: Duration,
-    /// How long after startup a node waits before it may rewind the state's time.
+    /// The replicated time is never rewound this soon after startup, because NTP may not have set the clocks yet.
     pub clock_grace_period: Duration,
     /// The highest format level this node supports; lets tests simulate another version.
     #[doc(hidden)]
@@ -135,7 +135,6 @@ impl fmt::Debug for NodeTls {
 /// A failed leader is replaced after about `election_max_ms` plus 40 to 200 ms of jitter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// Heartbeat interval.
     pub heartbeat_ms: u64,
     /// Timeout for vote requests.
     pub election_min_ms: u64,

@@ -59,7 +59,7 @@ impl fmt::Debug for StateCheckpoint {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ComparedState {
     pub node: u64,
-    /// The latest checkpoint shared with the comparing node, or `None` on timeout.
+    /// The latest checkpoint that both this peer and the local node have, or `None` if the peer timed out.
     pub checkpoint: Option<StateCheckpoint>,
     /// Whether the digests match at that checkpoint.
     pub equal: bool,
@@ -75,7 +75,7 @@ struct PeerComparison {
 #[derive(Debug, Default)]
 pub(crate) struct Checkpoints {
     node: NodeId,
-    /// Oldest first.
+    /// This node's digests, oldest first.
     local_digests: watch::Sender<VecDeque<StateCheckpoint>>,
     comparisons: Mutex<BTreeMap<NodeId, PeerComparison>>,
     pub(crate) divergences: AtomicU64,
@@ -232,7 +232,7 @@ impl DivergenceChecker {
         while own.changed().await.is_ok() {
             let mut wait = RETRY_DELAY_MIN;
             while self.poll_peers(None).await != PollResult::COMPLETE {
-                // Woken by a newer digest or a timeout.
+                // Wait until there is a newer digest or the delay has passed.
                 if let Ok(ended) = timeout(wait, own.changed()).await
                     && ended.is_err()
                 {
@@ -250,7 +250,7 @@ impl DivergenceChecker {
         others.map(|(id, info)| (*id, info.raft_addr.clone())).collect()
     }
 
-    /// Fetches digests from peers not yet compared at log index `from` (by default, the latest local checkpoint).
+    /// Fetches the digests of peers that still need comparing at index `from`, which defaults to the latest checkpoint.
     async fn poll_peers(&self, from: Option<u64>) -> PollResult {
         let mut result = PollResult::COMPLETE;
         let Some(newest) = self.checkpoints.newest() else { return result };

@@ -54,7 +54,7 @@ pub(crate) struct ElectionTimers {
 }
 
 impl ElectionTimers {
-    /// Treats startup as leader contact, so that a new node waits a full election timeout.
+    /// Starts the timers as if the leader had just been heard from, so that a new node waits a full election timeout.
     pub(crate) fn new() -> Self {
         let never = AtomicU64::default;
         Self { origin: Instant::now(), leader_ms: never(), election_ms: never(), vote_ms: never() }

@@ -40,9 +40,9 @@ pub(crate) struct Faults {
     disk_hangs: bool,
     /// Fails log writes with `StorageFull`.
     disk_full: bool,
-    /// Changing this number triggers a snapshot.
+    /// A snapshot is triggered whenever this value changes.
     pub(crate) snapshot: u64,
-    /// Overrides the number of log entries retained after a snapshot, unless 0.
+    /// If non-zero, overrides the number of log entries retained after a snapshot.
     keep_entries: u64,
     /// The stage at which to panic.
     panic: Option<Step>,
@@ -73,7 +73,6 @@ pub(crate) fn keep_entries() -> Option<u64> {
     Some(current().keep_entries).filter(|entries| *entries > 0)
 }
 
-/// Blocks the calling thread.
 pub(crate) fn pause(time: Duration) {
     let started = std::time::Instant::now();
     while let Some(rest) = time.checked_sub(started.elapsed()).filter(|rest| !rest.is_zero()) {

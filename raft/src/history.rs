@@ -51,7 +51,7 @@ const BATCH_ROWS: usize = 1000;
 /// How long the writer waits for more rows, so that blocks fill up under load.
 const LINGER: Duration = Duration::from_millis(20);
 const FLUSH_INTERVAL: Duration = Duration::from_secs(1);
-/// Background indexing interval. A search indexes any newer rows first.
+/// Interval between background indexing runs. A search first indexes any rows added since the last run.
 const INDEX_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum number of retries for a read that races with retention.
 const MAX_READ_RETRIES: usize = 16;
@@ -141,7 +141,7 @@ pub struct HistoryStatus {
     pub contiguous: u64,
     /// Number of rows rejected because they did not match the hash chain.
     pub chain_mismatches: u64,
-    /// Batches that could not be written.
+    /// Number of batches that could not be written.
     pub failures: u64,
 }
 
@@ -257,7 +257,6 @@ impl History {
         self.call(Request::Flush)
     }
 
-    /// Runs `work` on a blocking thread.
     pub(crate) async fn run_blocking<T: Send + 'static>(
         self: &Arc<Self>,
         work: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
@@ -330,7 +329,7 @@ impl HistoryReader {
         *locked(&self.counters.anchor)
     }
 
-    /// Returns the position of the last stored row, or the anchor if there are no rows.
+    /// Returns the position of the last stored row, or the anchor if no rows are stored.
     pub fn tail(&self) -> Result<HistoryHead, HistoryError> {
         let block = self.retry_if_trimmed(|| self.block_at_or_before(u64::MAX))?.unwrap_or_default();
         let last = block.last().map(|row| HistoryHead { number: row.number, hash: row.hash });

@@ -31,8 +31,8 @@ use crate::wal::{
     Completion, EntryKind, EntryRecord, OpenError, VoteRecord, Wal, WalConfig, WalFailure, WalMetrics,
 };
 
-/// Maximum payload size per message. Keep-alive pings queue behind the message, so the link must transfer this much
-/// within two seconds.
+/// Maximum payload size per message. The link must be able to transfer this much within two seconds, or the keep-alive
+/// pings that are queued behind the message time out.
 pub(crate) const MAX_READ_BYTES: usize = 256 * 1024;
 /// Approximate per-entry overhead in a message, in bytes.
 const ENTRY_OVERHEAD: usize = 64;
@@ -95,7 +95,7 @@ impl Cache {
         self.entries.back().map(|entry| entry.log_id).or(self.purged)
     }
 
-    /// Returns the current vote if it makes `node` the leader.
+    /// Returns the current vote if `node` is the elected leader.
     fn leader_vote(&self, node: NodeId) -> Option<Vote> {
         self.vote.filter(|vote| vote.committed && vote.leader_id.node_id == node)
     }
@@ -245,7 +245,7 @@ impl LogReader {
         later.any(|entry| matches!(entry.payload, EntryPayload::Membership(_)))
     }
 
-    /// Returns this node's vote if it is above `previous_vote`. The vote is saved before a new leader modifies the log.
+    /// Returns this node's vote if it is newer than `previous_vote`. Votes are saved before a new leader edits the log.
     pub(crate) fn higher_vote(&self, previous_vote: Vote) -> Option<Vote> {
         locked(&self.cache).vote.filter(|vote| *vote > previous_vote)
     }

@@ -23,7 +23,7 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 const TRANSFER_ATTEMPTS: u32 = 3;
 /// How long to wait for a leader between transfer attempts.
 const LEADER_WAIT: Duration = Duration::from_secs(1);
-/// How long to wait for the target of a transfer or removal to catch up.
+/// How long to wait for a node to catch up before it is made leader or removed.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 /// A learner can be promoted when its lag is below this many entries.
 pub const PROMOTION_LAG: u64 = 100;
@@ -284,7 +284,7 @@ impl MembershipManager {
     }
 
     fn require_caught_up(&self, node: NodeId) -> Result<(), ClusterError> {
-        // Check for a response first: with a short log, even a node with no entries is within the lag limit.
+        // Require a response from the node first. If the log is short, even an empty node is within the lag limit.
         let replication = self.raft.data_metrics().borrow().replication.clone().unwrap_or_default();
         if replication.get(&node).is_none_or(Option::is_none) {
             return Err(ClusterError::NoResponse(node));

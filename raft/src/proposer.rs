@@ -24,7 +24,7 @@ pub enum CommitError {
     /// No leader with a quorum was available in time. The transaction was not and will not be applied.
     #[error("no leader could be reached in time; nothing was written")]
     Unavailable,
-    /// The transaction may have been applied, or may still be.
+    /// The transaction may already have been applied, or may be applied later.
     #[error("the outcome of the transaction is unknown")]
     OutcomeUnknown,
     /// The leader is overloaded. The transaction was not applied.

@@ -39,7 +39,7 @@ struct Observations {
     contacts: BTreeMap<NodeId, Contact>,
     /// Round-trip time to the leader, as measured by the leader.
     round_trip_to_leader: Duration,
-    /// The last quorum acknowledgement reported by a leader.
+    /// When a quorum last acknowledged the leader, as reported by that leader.
     leader_quorum_ack: Option<Instant>,
     progress: ApplyProgress,
 }
@@ -91,7 +91,7 @@ impl ApplyProgress {
     }
 }
 
-/// Returns the smallest upper bound on `value` for a majority of each voter set, or `None` if too few have a value.
+/// Returns the lowest limit that `value` meets for a majority of each voter set, or `None` if too few have a value.
 fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duration>) -> Option<Duration> {
     let mut bound = None;
     for voters in members.get_joint_config() {
@@ -171,7 +171,7 @@ impl Health {
         &self.wal.activity
     }
 
-    /// Records a request from the leader, whose last quorum acknowledgement was `age` ago.
+    /// Records a request from the leader. `age` is the time since a quorum last acknowledged that leader.
     pub(crate) fn record_leader_request(&self, age: Duration, committed: Option<u64>) {
         let applied = self.published.applied_index();
         let mut state = locked(&self.observations);
@@ -181,7 +181,7 @@ impl Health {
         }
     }
 
-    /// Returns the smallest upper bound on `measure` for a quorum of voters, or `None` if no quorum has responded.
+    /// Returns the lowest limit that `measure` meets for a quorum of voters, or `None` if no quorum has responded.
     fn quorum_bound(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
         let state = locked(&self.observations);
@@ -209,12 +209,12 @@ impl Health {
             && self.time_since_quorum_ack() <= self.followers_election_timeout() + self.disk().allowance()
     }
 
-    /// Returns true if this node is the leader but its last quorum acknowledgement has timed out.
+    /// Returns true if this node is the leader but has not heard from a quorum within the timeout.
     pub(crate) fn has_lost_quorum(&self) -> bool {
         self.is_leader() && self.time_since_quorum_ack() > self.quorum_timeout()
     }
 
-    /// Returns true if a quorum has recently acknowledged the leader, local or remote.
+    /// Returns true if a quorum has recently acknowledged the leader, which may be this node or another one.
     pub(crate) fn has_quorum(&self) -> bool {
         let reported = locked(&self.observations).leader_quorum_ack.map_or(Duration::MAX, |at| at.elapsed());
         reported.min(self.time_since_quorum_ack()) <= self.quorum_timeout()

@@ -45,7 +45,7 @@ pub struct RestoreTarget {
 pub enum RestoreError {
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    #[error("{} is not empty; restore into a new directory that no running node uses", .0.display())]
+    #[error("{} is not empty; restore into a new, unused directory", .0.display())]
     NotEmpty(PathBuf),
     #[error(
         "cluster id {0} belongs to the cluster that the backup was taken from; give the new cluster its own id and \
@@ -137,7 +137,7 @@ fn create_log(config: WalConfig) -> Result<(), RestoreError> {
     wal.purge(
         FIRST_ENTRY,
         Box::new(move |outcome| {
-            // The receiver waits until this is sent.
+            // The send cannot fail, because the receiver is waiting for it.
             let _ = done.send(outcome);
         }),
     );

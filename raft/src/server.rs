@@ -40,8 +40,8 @@ use crate::{election, format_level, proto};
 
 /// Limit on streams that a peer may reset before this node accepts them.
 ///
-/// Many accumulate while a node is paused. The default of 20 would close the connection and delay catch-up. A high
-/// limit is safe because peers are authenticated.
+/// Reset streams pile up while a node is paused. With the default limit of 20, the connection would be closed, which
+/// delays catch-up. A high limit is safe because peers are authenticated.
 const MAX_RESET_STREAMS: usize = 4096;
 /// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);

@@ -68,7 +68,7 @@ struct Footer {
 /// A handle to a snapshot; the bytes stay in the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct SnapshotFile {
-    /// Empty in the placeholder that openraft requests before a snapshot is received.
+    /// The path is empty for the placeholder that openraft requests before it receives a snapshot.
     pub path: PathBuf,
     pub header: SnapshotHeader,
 }
@@ -248,7 +248,7 @@ fn list_files(dir: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError
     Ok(found)
 }
 
-/// A temporary file that is deleted unless it was renamed.
+/// A temporary file that is deleted on drop, unless it has been renamed.
 #[derive(Debug)]
 struct TempFile(PathBuf);
 
@@ -268,7 +268,6 @@ pub struct SnapshotReceiver {
 }
 
 impl SnapshotReceiver {
-    /// Appends a chunk to the file.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), SnapshotError> {
         Ok(self.file.write_all(chunk).map_err(io_error("write", &self.temporary.0))?)
     }

@@ -42,7 +42,7 @@ pub struct Counters {
     pub created: u64,
     /// Number of sessions ever opened, which is also the latest session ID.
     pub sessions: u64,
-    /// The maximum time of any applied batch. Only [`Command::SetTimeBack`] decreases it.
+    /// The latest timestamp of any applied batch. Only [`Command::SetTimeBack`] decreases it.
     pub time: UnixMillis,
 }
 
@@ -282,7 +282,6 @@ impl State {
         self.records = loader.finish();
     }
 
-    /// Restores the revision of an index.
     pub(crate) fn restore_index(&mut self, index: &IndexKey, revision: Revision) {
         self.records.restore_index(index, revision);
     }
@@ -302,8 +301,8 @@ impl State {
     }
 }
 
-/// Removes and encodes the transaction's history rows. Encoding cannot fail, and the empty fallback would still keep
-/// the chain intact.
+/// Takes the history rows out of the transaction and encodes them. Encoding cannot fail, but if it did, an empty row
+/// would be used and the hash chain would stay intact.
 fn take_rows(txn: &mut Txn) -> Vec<Vec<u8>> {
     txn.history.drain(..).map(|row| codec::encode_plain(&row).unwrap_or_default()).collect()
 }

@@ -104,7 +104,7 @@ pub struct StoreMetrics {
     pub batch_commands: u64,
     /// Total size of the proposed batches.
     pub batch_bytes: u64,
-    /// Commands in the proposal queue.
+    /// Number of commands waiting in the proposal queue.
     pub queued: u64,
     /// Commands rejected because the queue was full.
     pub refused: u64,
@@ -114,11 +114,10 @@ pub struct StoreMetrics {
     pub batch_last_micros: u64,
     /// Maximum batch latency since the metrics were last read.
     pub batch_max_micros: u64,
-    /// Commits requested on this node.
+    /// Number of commits requested on this node.
     pub commits: u64,
     /// Commits rejected because their read set had changed.
     pub conflicts: u64,
-    /// Commits that returned an error.
     pub commit_failures: u64,
     /// Duration of the last log fsync.
     pub sync_last_micros: u64,
@@ -141,9 +140,7 @@ pub struct StoreMetrics {
     pub duplicates: u64,
     /// Forwarded commands for which the leader returned a result.
     pub forwarded: u64,
-    /// Forwarded commands that were rejected.
     pub forward_refused: u64,
-    /// Forwarded commands with an unknown outcome.
     pub forward_unknown: u64,
     pub snapshots_built: u64,
     /// Snapshots received from the leader.
@@ -164,7 +161,7 @@ pub struct StoreMetrics {
     pub checkpoint_index: u64,
     /// Time taken to compute the last digest, including pauses.
     pub digest_micros: u64,
-    /// Members whose state differed from this node's at the last comparison.
+    /// Number of members whose state differed from this node's in the last comparison.
     pub diverged_nodes: u64,
     /// Number of state digest comparisons that found a mismatch.
     pub divergences: u64,

@@ -75,7 +75,7 @@ pub struct WalConfig {
     pub node: NodeId,
     /// Segment rollover size, in bytes.
     pub segment_bytes: u64,
-    /// Fault injection.
+    /// A hook for injecting faults in tests.
     pub before_sync: Option<SyncHook>,
 }
 
@@ -149,7 +149,7 @@ pub struct Wal {
 impl Wal {
     /// Opens or creates the log and returns its contents.
     ///
-    /// Fails if the directory belongs to another node, is locked, or cannot be proven complete.
+    /// Fails if the directory is locked or belongs to another node, or if the log may be incomplete.
     pub fn open(config: WalConfig) -> Result<(Self, LogContents), OpenError> {
         let dir = config.segment_dir();
         fs::create_dir_all(&dir).map_err(io_error("create", &dir))?;
@@ -217,7 +217,6 @@ impl Wal {
         self.send(Request::Append { entries, done });
     }
 
-    /// Persists the vote.
     pub fn save_vote(&self, vote: VoteRecord, done: Completion) {
         self.send(Request::Vote { vote, done });
     }

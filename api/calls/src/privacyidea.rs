@@ -18,7 +18,6 @@ use tessera_api_http::reply::{Reply, ReplyOutcome};
 /// The emulated privacyIDEA version. Plugins enable more features if they see a later one.
 const VERSION: &str = "3.11";
 
-/// privacyIDEA's envelope.
 const ENVELOPE: &[Content] = &[bare::<AnyJson>()];
 
 /// Wraps `result` and its sibling fields in the envelope.

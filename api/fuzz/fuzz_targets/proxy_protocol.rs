@@ -6,7 +6,7 @@ use tessera_api_http::proxy_protocol::{Origin, read};
 
 fuzz_target!(|input: &[u8]| {
     let mut rest = input;
-    // The source is a slice: the future is never pending.
+    // Reading from a slice never blocks, so the future completes on the first poll.
     let mut reading = std::pin::pin!(read(&mut rest));
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     let std::task::Poll::Ready(found) = reading.as_mut().poll(&mut context) else { panic!("pending") };

@@ -22,10 +22,9 @@ use crate::throttle;
 /// The message of every 401 from an admin endpoint. Clients match on it.
 const NOT_AUTHENTICATED: &str = "Not authenticated";
 
-const METRICS_FORBIDDEN: &str = "Metrics require an address listed in http.metrics_clients of the node's \
+const METRICS_FORBIDDEN: &str = "To read metrics, use an address listed under http.metrics_clients in the node \
  configuration, or an API key with the monitoring scope.";
 
-/// The reason access to an endpoint was denied.
 pub enum AccessError {
     /// No valid session or API key.
     NotAuthenticated,
@@ -79,7 +78,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         Access::Admin(_) => node.store().barrier().await.map_err(|error| AccessError::Run(error.into()))?,
         Access::AdminLocal(_) | Access::Open | Access::User | Access::Monitoring => node.store().view(),
     };
-    // Pages reject API keys, because a page can do more than any single scope allows.
+    // Web pages do not accept API keys, because one page can perform actions from several scopes.
     if let Some(key) = bearer(&parts.headers).filter(|_| !endpoint.is_page) {
         return check_api_key_access(call, endpoint, &*state, key);
     }
@@ -131,8 +130,8 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     Ok(())
 }
 
-/// Checks the route's permission, unless it depends on a realm. The check never uses older state than
-/// authentication did.
+/// Checks the route's permission, unless it depends on a realm. The state used for this check is at least as
+/// recent as the state used for authentication.
 pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure> {
     let (Access::Admin(Right::Global(action)) | Access::AdminLocal(Right::Global(action))) = access else {
         return Ok(());
@@ -164,7 +163,7 @@ fn check_monitoring_access(call: &mut Call, endpoint: &Endpoint, parts: &Parts) 
     }
     let client =
         throttle::client_address(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);
-    // Forwarding headers from an untrusted peer mean that the address is a proxy's and the real client is unknown.
+    // If an untrusted peer sends forwarding headers, it is a proxy and the real client address is unknown.
     let forwarded = parts.headers.contains_key("x-forwarded-for") || parts.headers.contains_key("forwarded");
     let is_known = !forwarded || client != call.peer.to_canonical();
     let clients = &call.shared.settings.metrics_clients;
@@ -201,7 +200,7 @@ pub(crate) async fn deny(call: &Call, denied: AccessError, errors: HttpErrors<'_
             (Refusal::Other(NOT_AUTHENTICATED.to_owned()), StatusCode::UNAUTHORIZED)
         }
         AccessError::OutOfScope(name) => {
-            let problem = format!("the scopes of the API key '{name}' do not cover this call");
+            let problem = format!("API key '{name}' lacks the scope required for this call");
             (Refusal::NotAllowed(problem), StatusCode::FORBIDDEN)
         }
     };

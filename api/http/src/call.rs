@@ -30,7 +30,6 @@ use crate::timeout::RequestTimeout;
 const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
 const BATCH_RETRY_DELAY: Duration = Duration::from_millis(200);
 
-/// The request context passed to a handler.
 pub struct Call {
     pub shared: Arc<SharedState>,
     pub params: Params,
@@ -55,7 +54,7 @@ pub struct Call {
 }
 
 impl Call {
-    /// Extends the request timeout by the time that it may spend waiting for a user.
+    /// Extends the request timeout to allow for time spent waiting on the user.
     pub fn extend_timeout(&self, longest: Duration) {
         self.timeout.extend(longest);
     }
@@ -171,7 +170,6 @@ impl Call {
         if matches!(self.access, Access::User) { UserParams::default() } else { self.user() }
     }
 
-    /// Returns the token selection from the parameters.
     pub fn selection(&self) -> Selection {
         Selection { serial: self.params.owned("serial"), user: self.user(), ..Selection::default() }
     }

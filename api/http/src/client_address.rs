@@ -15,7 +15,7 @@ static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 pub struct Network(IpNet);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is neither an address nor a network in CIDR notation")]
+#[error("'{0}' is not a valid IP address or CIDR range")]
 pub struct InvalidNetwork(String);
 
 impl FromStr for Network {
@@ -52,7 +52,6 @@ impl Network {
 /// The inputs used to determine the client's address.
 #[derive(Clone, Copy, Debug)]
 pub struct AddressSources<'a> {
-    /// The connection's peer address.
     pub peer: IpAddr,
     pub headers: &'a HeaderMap,
     /// The `client` parameter, if the node honours it.

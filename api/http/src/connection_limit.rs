@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 /// The maximum number of connections, even if the file descriptor limit allows more.
 const CONNECTIONS_MAX: u64 = 16_384;
-/// File descriptors reserved for everything except clients.
+/// File descriptors that client connections may not use.
 const RESERVED_FDS: u64 = 256;
 /// When the limit is reached, connections that have never sent a request are evicted after this idle time.
 const UNUSED_TIMEOUT: Duration = Duration::from_secs(2);

@@ -24,7 +24,6 @@ impl From<Router> for Routes {
 }
 
 impl Routes {
-    /// Handles a request from `peer`.
     pub fn handle(
         &self,
         peer: SocketAddr,
@@ -35,7 +34,6 @@ impl Routes {
     }
 }
 
-/// Serves a request on its matched route.
 pub(crate) async fn serve_route(route: Arc<Route>, request: Request<Body>) -> Response {
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     serve(route, peer.map_or(Ipv4Addr::UNSPECIFIED.into(), |peer| peer.ip()), request).await

@@ -10,7 +10,6 @@ use tessera_core::policy::catalogue::access::SystemRight;
 use crate::endpoint_doc::{Doc, RequestClass};
 use crate::metrics::EndpointMetrics;
 
-/// The timeout for uploads.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
 /// The timeout for requests that list a resolver's users. Longer than the node's own timeout for them.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(70);
@@ -59,12 +58,10 @@ pub enum Access {
 }
 
 impl Access {
-    /// Returns true if only administrators are admitted.
     pub const fn is_administrative(self) -> bool {
         matches!(self, Self::Admin(_) | Self::AdminLocal(_))
     }
 
-    /// Returns true if a session is needed.
     pub const fn needs_session(self) -> bool {
         self.is_administrative() || matches!(self, Self::User)
     }
@@ -114,8 +111,8 @@ impl RequestClass {
 
 /// Any administrator, regardless of permissions.
 pub const SESSION: Access = Access::Admin(Right::Session);
-/// Administrators whose permissions the handler checks, because they depend on the realms involved or because denials
-/// need a special format.
+/// Requires an administrator, but leaves the permission check to the handler. Used when the check depends on the
+/// realm, or when a denial needs a special format.
 pub const IN_HANDLER: Access = Access::Admin(Right::CheckedByRequest);
 
 /// Requires a realm-independent permission.

@@ -21,11 +21,10 @@ pub struct Doc {
     pub summary: &'static str,
     /// Further notes; may be empty.
     pub notes: &'static str,
-    /// Parameter groups.
     pub params: &'static [&'static [Param]],
     /// The description of free-form parameters, if the endpoint accepts them.
     pub extra_params: Option<&'static str>,
-    /// Reply formats for status 200 and for `statuses`.
+    /// The possible reply formats, for status 200 and for the codes in `statuses`.
     pub replies: &'static [Content],
     /// Statuses in addition to those that every endpoint can return.
     pub statuses: &'static [(u16, &'static str)],
@@ -128,7 +127,6 @@ impl Doc {
         Self { extra_params: Some(description), ..self }
     }
 
-    /// Adds notes to the summary.
     #[must_use]
     pub const fn notes(self, notes: &'static str) -> Self {
         Self { notes, ..self }
@@ -237,7 +235,7 @@ pub const PAGE: &[Param] = &[
 
 /// Requests the reply as a QR code.
 pub const QR: &[Param] = &[
-    optional("qr", Text, "`png` for an image; `html`, `img` or `embed` for HTML that contains it"),
+    optional("qr", Text, "`png` for an image; `html`, `img` or `embed` to wrap the image in HTML"),
     optional("width", Number, "width of the image in HTML"),
     optional("alt", Text, "alt text for the image in HTML output"),
 ];

@@ -146,8 +146,8 @@ impl HttpErrors<'_> {
         Some(status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR))
     }
 
-    /// Renders an error as the envelope, or as a page if the client requested one. `forced` overrides the requested
-    /// status.
+    /// Renders an error as JSON, or as an error page if the client requested one. `forced_status` overrides the
+    /// requested status.
     pub fn reply(self, refusal: &Refusal, id: u64, forced: Option<StatusCode>) -> Reply {
         let (code, message) = (code(refusal), &message(refusal));
         let cause =

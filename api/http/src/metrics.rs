@@ -92,7 +92,7 @@ impl Metrics {
         let in_flight = IntGauge::new("tessera_api_requests_in_flight", "Requests currently in flight.")?;
         registry.register(Box::new(in_flight.clone()))?;
         let rate_limited = IntCounterVec::new(
-            Opts::new("tessera_api_turned_away_total", "Requests that exceeded a limit, by limit."),
+            Opts::new("tessera_api_turned_away_total", "Rejected requests, by the limit exceeded."),
             &["limit"],
         )?;
         registry.register(Box::new(rate_limited.clone()))?;

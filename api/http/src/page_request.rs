@@ -14,18 +14,15 @@ use crate::request_id::RequestId;
 /// The home page of the self-service portal.
 pub(crate) const PORTAL: &str = "/selfservice/";
 
-/// The cookie that stores the selected language.
 pub const LANGUAGE_COOKIE: &str = "tessera_language";
 
 /// Renders error pages. The web UI supplies the functions, because this crate has no templates.
 pub struct ErrorPages {
-    /// Renders a refusal.
     pub render_refusal: fn(&PageRequest, &Refusal) -> Reply,
     /// Replaces a bare 500 or 503 with a page, and returns any other reply unchanged.
     pub render_failure: fn(&PageRequest, Reply) -> Reply,
 }
 
-/// A request for a page.
 #[derive(Clone, Debug, Default)]
 pub struct PageRequest {
     pub language: Language,

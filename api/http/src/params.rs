@@ -50,7 +50,6 @@ impl fmt::Debug for ControlParams {
     }
 }
 
-/// The parameters of one request.
 #[derive(Clone, Default)]
 pub struct Params {
     entries: Vec<(String, Value)>,
@@ -112,8 +111,8 @@ impl Params {
         }
     }
 
-    /// Attaches the endpoint's description. Debug builds then panic when an undocumented parameter is read, which keeps
-    /// the description current.
+    /// Attaches the endpoint's documentation. Debug builds then panic when a handler reads an undocumented parameter,
+    /// so the documentation cannot go stale.
     pub const fn set_endpoint_doc(&mut self, doc: &'static Doc) {
         self.doc = Some(doc);
     }
@@ -177,7 +176,7 @@ impl Params {
         self.text(name).ok_or(Refusal::MissingParameter(name))
     }
 
-    /// Moves a secret out of the parameters, so that its plaintext exists only once.
+    /// Moves a secret out of the parameters, so that no extra copy of the plaintext is made.
     pub fn take_secret(&mut self, name: &str) -> Option<SecretText> {
         let (_, value) = self.entries.iter_mut().find(|(known, _)| known == name)?;
         match value {
@@ -186,7 +185,7 @@ impl Params {
         }
     }
 
-    /// Moves an uploaded file out of the parameters: its name and its content.
+    /// Removes an uploaded file from the parameters and returns its name and content.
     pub fn take_file(&mut self, field: &str) -> Option<(String, Vec<u8>)> {
         let at = self.files.iter().position(|(known, _, _)| known == field)?;
         let (_, name, content) = self.files.swap_remove(at);

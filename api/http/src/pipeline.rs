@@ -79,7 +79,7 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
     let incoming = (request, peer, id, page_request.clone().unwrap_or_default());
     let handler_future = pin!(handle(route, incoming, &timeout));
     let reply = timeout.wait(begin.into(), limit, handler_future).await.unwrap_or_else(|limit| {
-        tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "request timeout exceeded");
+        tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "request timed out");
         shared.metrics.record_limit_exceeded(Limit::Time);
         Reply::unavailable()
     });
@@ -98,7 +98,6 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
     reply
 }
 
-/// Returns the reply to a method the endpoint does not support.
 fn unsupported_method(methods: Methods, method: &Method) -> Reply {
     let reply = if *method == Method::OPTIONS {
         Reply::empty(StatusCode::OK, ReplyOutcome::Ok)

@@ -1,10 +1,10 @@
 //! Rate limits failed logins per client address and per user. The limits are local to each node and apply before
 //! anything is replicated.
 //!
-//! Only failures count, and a login with a verified credential refunds one ([`refunds`]). A RADIUS server or portal
-//! that sends thousands of users' logins from one address is therefore not throttled, but a guessing client is. The
-//! replicated token fail counters remain the real protection; this limit shields other users from a flood of guesses.
-//! [`writes`] limits writes to the log.
+//! Only failures count, and each login with a verified credential cancels one failure (see [`refunds`]). This throttles
+//! password guessing, but not a RADIUS server or portal that sends thousands of users' logins from one address. The
+//! replicated token fail counters remain the main defence; this limit shields other users from a flood of guesses.
+//! Writes to the replicated log are limited separately, in [`writes`].
 
 mod refunds;
 pub(crate) mod writes;
@@ -61,8 +61,8 @@ pub enum LimitKey {
     User([u8; 16]),
 }
 
-/// IPv6 prefix lengths and their allowance multipliers. One client can use any address in a /64; shorter prefixes may
-/// be sites with many clients.
+/// IPv6 prefix lengths and the factor by which each raises the limit. A single client can use any address in a /64,
+/// while a shorter prefix may cover a site with many clients.
 const IPV6_PREFIX_MULTIPLIERS: [(u8, u64); 3] = [(64, 1), (56, 4), (48, 16)];
 
 /// Tracks failures by storing the time at which each key's bucket drains, in microseconds since startup.
@@ -87,7 +87,6 @@ pub fn allows_guessing(path: &str) -> bool {
         || is_selfservice_credential_path(path)
 }
 
-/// Returns true if the path is an administrator login endpoint.
 pub(crate) fn is_admin_login(path: &str) -> bool {
     matches!(path, "/admin/login" | "/admin/getsession" | "/manage/login" | "/privacyidea/auth")
 }
@@ -101,8 +100,8 @@ pub(crate) fn is_selfservice_credential_path(path: &str) -> bool {
     ) || matches!(path.strip_prefix("/selfservice/"), Some("login" | "confirm" | "refused" | "try/{serial}"))
 }
 
-/// Derives a key from the request's parameters. The resolved user is more accurate, but is known too late to stop a
-/// flood.
+/// Derives a rate limit key from the request's parameters. Keying on the resolved user is more accurate, but the
+/// lookup happens too late to stop a flood.
 fn request_key(path: &str, params: &Params, user: &UserParams, settings: &Settings) -> Option<LimitKey> {
     let user = || {
         let parsed = user.parse(settings.split_at_sign())?;
@@ -137,7 +136,7 @@ fn name_key(kind: &str, names: &[&str]) -> LimitKey {
     LimitKey::Name(hash(kind, names))
 }
 
-/// Hashes names, normalising the spellings that resolvers are known to treat as equal.
+/// Hashes names after normalising them, so that spellings that resolvers treat as equal get the same hash.
 fn hash(kind: &str, names: &[&str]) -> [u8; 16] {
     let mut hash = Sha256::new();
     hash.update(kind);
@@ -205,8 +204,8 @@ impl FailureLimiter {
         keys
     }
 
-    /// Returns the keys for a RADIUS login. Omits the RADIUS client's address, so that guesses sent through it cannot
-    /// lock it out.
+    /// Returns the keys for a RADIUS login. The RADIUS client's address is left out, so that an attacker cannot get the
+    /// whole client blocked by sending guesses through it.
     pub fn radius_keys(&self, client: &[LimitKey], user: &UserParams, settings: &Settings) -> Vec<LimitKey> {
         let mut keys = self.request_keys(client, "/validate/check", &Params::default(), user, settings);
         keys.retain(|key| !matches!(key, LimitKey::Client(..)));

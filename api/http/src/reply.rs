@@ -85,7 +85,6 @@ pub enum ReplyOutcome {
     Unavailable,
 }
 
-/// A finished reply.
 #[derive(Debug)]
 pub struct Reply {
     pub status: StatusCode,

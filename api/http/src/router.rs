@@ -121,7 +121,7 @@ impl RouteTable {
         self
     }
 
-    /// Returns the endpoints added so far, without pages.
+    /// Returns the endpoints added so far, excluding UI pages.
     pub fn specs(&self) -> &[RouteSpec] {
         &self.specs
     }

@@ -3,8 +3,8 @@
 //! A slow client ties up only its own task, never the accept loop. Handshakes, headers and bodies each have a timeout.
 //!
 //! Shutdown loses no requests. If a server closes a keep-alive connection just as a request arrives, the client cannot
-//! know whether it was read. So replies first ask clients to close (`ServerState::Draining`). The server then stops
-//! accepting, serves the accept queue, and closes only connections that stay idle for a while.
+//! know whether it was read. The server therefore first asks clients to close (`ServerState::Draining`). It then stops
+//! listening, serves the connections in the accept queue, and closes a connection only after it has been idle a while.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -72,7 +72,7 @@ pub fn serve_with_proxies(
     routes: Routes,
     serving: watch::Receiver<ServerState>,
 ) -> BoxFuture<'_, ()> {
-    // Boxed, so that hyper is compiled in this crate and not in the caller's, which is optimised less.
+    // Boxed so that hyper's generic code is compiled in this crate, which is optimised more than the caller's.
     Box::pin(run(proxies, drain_timeout, listener, tls, routes, serving))
 }
 
@@ -153,8 +153,8 @@ async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<Accep
     }
 }
 
-/// Stops listening, and returns the connections in the accept queue: their clients believe they are connected, and
-/// closing would cut them off.
+/// Stops listening and returns the connections still in the accept queue. Their clients have completed the
+/// handshake, so they must be served rather than dropped.
 fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
     let Ok(listener) = listener.into_std() else { return Vec::new() };
     refuse_handshakes(&listener);
@@ -167,8 +167,8 @@ fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
         .collect()
 }
 
-/// Unmaps IPv4 addresses. On a dual-stack socket they appear as `::ffff:192.0.2.1`, which policies and audit log
-/// searches would not match.
+/// Converts an IPv4-mapped address to plain IPv4. A dual-stack socket reports `::ffff:192.0.2.1`, which policies and
+/// audit log searches would not match.
 pub fn canonical(peer: SocketAddr) -> SocketAddr {
     SocketAddr::new(peer.ip().to_canonical(), peer.port())
 }

@@ -11,7 +11,6 @@ use crate::rate_limit::Limits;
 /// The maximum body size of a non-upload request, in bytes.
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 
-/// HTTP API settings.
 #[derive(Clone, Debug)]
 pub struct ApiSettings {
     /// Proxies whose `X-Forwarded-For` is trusted (`TRUSTED_PROXIES`).

@@ -29,7 +29,6 @@ pub struct SharedState {
     pub settings: ApiSettings,
     pub metrics: Metrics,
     pub started: Instant,
-    /// The memory budget for uploads.
     pub(crate) uploads: UploadBudget,
     /// Limits concurrent token imports, each of which holds its parsed file in memory.
     pub(crate) imports: Arc<Semaphore>,

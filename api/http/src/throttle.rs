@@ -128,9 +128,9 @@ pub(crate) fn caller_rate_limited(
 
 /// Records a request's outcome. Returns a replacement reply if the request was throttled.
 ///
-/// The first throttled request counts as a failure for the client. After that, the name is recognised and blocked
-/// before any lookup. A server is therefore not throttled because one of its users is under attack, but a client that
-/// keeps trying new spellings is.
+/// Only the first throttled request for a name counts against the client; later ones are blocked before any lookup.
+/// A server is therefore not throttled just because one of its users is under attack, but a client that keeps trying
+/// new spellings of the name is.
 pub fn record_outcome(
     shared: &SharedState,
     mut keys: Vec<LimitKey>,
@@ -161,10 +161,10 @@ pub fn record_outcome(
     }
     match (outcome, observed.verified) {
         (ReplyOutcome::Ok, Some(owner)) => shared.failures.refund(&keys, owner),
-        // An empty form, a poll or a login waived by a policy verifies no credential, so it earns no refund.
+        // No credential was verified (an empty form, a poll, or a policy skipped the check), so there is no refund.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
-            // The PIN was correct, so do not charge the client: a server that only polls would never get a refund.
+            // The PIN was correct. Do not count this against the client, which gets no refund if it only polls.
             if observed.has_issued_challenge && !subjects.is_empty() {
                 keys.retain(|key| !matches!(key, LimitKey::Client(..)));
             }

@@ -21,7 +21,6 @@ const BYTES_MIN: usize = 16 * MIB;
 /// How long an upload waits for memory.
 const RESERVE_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// This node's upload memory budget.
 #[derive(Debug)]
 pub struct UploadBudget {
     /// One permit per MiB.

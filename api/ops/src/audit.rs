@@ -15,7 +15,7 @@ use tessera_core::user_input::unicode_forms;
 use tessera_node::ListPermits;
 use tessera_node::audit::{AuditLogReader, SearchError, SearchResult};
 
-/// Strips the quotes that administrator names are displayed with.
+/// Strips the quotes that the audit log displays around administrator names.
 fn unquoted(pattern: &str) -> &str {
     pattern.strip_prefix('\'').and_then(|inner| inner.strip_suffix('\'')).unwrap_or(pattern)
 }

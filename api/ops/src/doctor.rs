@@ -32,9 +32,7 @@ pub struct Description {
     pub object: Object,
     /// The names of the affected objects; may be empty.
     pub names: Vec<String>,
-    /// A description of the problem.
     pub message: String,
-    /// The recommended fix.
     pub fix: String,
     /// A command line for the fix, if there is one.
     pub command: Option<String>,

@@ -31,7 +31,7 @@ pub fn date_param(params: &Params, name: &str) -> Result<Option<UnixMillis>, Ref
     parse_date(text.trim()).map(Some).ok_or_else(|| invalid(name, "expected a date such as 2026-11-21"))
 }
 
-/// Returns the realms that the caller may see and their undeleted reports.
+/// Returns the realms that the caller may see, along with their reports. Deleted reports are excluded.
 pub async fn visible_reports(
     call: &Call,
     action: &'static Action<bool>,

@@ -41,7 +41,6 @@ impl ImportReplyFormat {
     }
 }
 
-/// Import options from the request.
 pub struct ImportOptions {
     pub format: Format,
     pub options: Options,
@@ -61,7 +60,6 @@ pub struct ParsedFile {
     pub has_owners: bool,
 }
 
-/// Parses a token file.
 pub async fn parse_file(
     node: &Node,
     options: ImportOptions,

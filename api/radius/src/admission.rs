@@ -83,7 +83,7 @@ impl Server {
         let configuration = self.shared.node.configuration();
         let client = longest_prefix_match(&configuration.radius_clients, peer.ip(), is_eligible)
             .ok_or(DropReason::UnknownClient);
-        // Catch panics: one loop receives all packets, so the same bad packet could otherwise stop every node's server.
+        // Catch panics. A single loop receives all packets, so one bad packet could otherwise stop RADIUS on all nodes.
         let check = |client| catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, client)));
         client
             .and_then(|client| check(client).unwrap_or(Err(DropReason::Malformed)))
@@ -128,7 +128,7 @@ impl Server {
     }
 }
 
-/// Returns true if the packet may omit the Message-Authenticator. Without TLS, only plain logins can qualify.
+/// Returns true if the packet may omit the Message-Authenticator. Over UDP, only plain logins may do so.
 ///
 /// The RFCs require signing EAP and Status-Server, and Proxy-State lets an attacker inject chosen bytes into a reply
 /// (CVE-2024-3596).

@@ -1,7 +1,7 @@
 //! The RADIUS server: [`udp`] and [`tls`] carry packets, [`admission`] authenticates them, [`exchange`] answers them.
 //!
-//! The server replies only to registered clients, and only with committed results. Otherwise it drops the packet so
-//! that the client fails over.
+//! The server replies only to registered clients, and only once the result is committed. If the commit fails, it drops
+//! the packet so that the client fails over to another node.
 
 mod admission;
 mod exchange;

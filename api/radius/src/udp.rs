@@ -100,7 +100,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
         let socket = socket.clone();
         tokio::spawn(async move {
             let Some(reply) = request.reply().await else { return };
-            // Stop ignoring retransmissions: any that arrive from now on mean that the reply was lost.
+            // Accept retransmissions again: from now on, a retransmission means that the reply was lost.
             drop(request);
             if let Err(error) = socket.0.async_io(Interest::WRITABLE, || socket.send(&reply, &route)).await {
                 tracing::warn!(%error, to = %route.peer, "failed to send a RADIUS reply");

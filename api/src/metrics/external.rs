@@ -17,7 +17,7 @@ pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
         text,
         name,
         MetricType::Gauge,
-        "Hash of a passwd resolver's file; equal on nodes with identical files.",
+        "Hash of a passwd resolver's file; use it to compare the file across nodes.",
     );
     // All nodes use the same key, so that their hashes can be compared.
     let Ok(Some(key)) = signing_key(&*node.store().view(), &node.keyring()) else { return };

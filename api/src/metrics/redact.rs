@@ -12,7 +12,7 @@ use std::hash::BuildHasher as _;
 /// Metrics that count per-login operations.
 const OMITTED_METRICS: [&str; 3] =
     ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
-/// The external query counter, of which only failures are shown.
+/// The counter for external queries. Only its failure counts are exposed.
 const QUESTIONS: &str = "tessera_connector_questions_total";
 /// The login counter, which is summed over token types.
 const LOGINS: &str = "tessera_otp_results_total";

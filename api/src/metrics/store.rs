@@ -64,7 +64,7 @@ pub(crate) fn write(text: &mut String, call: &Call) {
         ),
         (
             "raft_batch_seconds",
-            "Time from proposing a log entry to its results, on the leader.",
+            "Proposal-to-result latency of log entries, on the leader.",
             Unit::Micros,
             &distributions.batch_micros,
         ),
@@ -108,13 +108,13 @@ fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
         (
             "raft_batch_last_seconds",
             Micros,
-            "Time from proposing the last entry to its results.",
+            "Proposal-to-result latency of the last log entry.",
             metrics.batch_last_micros,
         ),
         (
             "raft_batch_max_seconds",
             Micros,
-            "Longest time from proposal to results since the last scrape.",
+            "Maximum proposal-to-result latency since the last scrape.",
             metrics.batch_max_micros,
         ),
         ("raft_commits_total", Counter, "Commits requested on this node.", metrics.commits),
@@ -131,7 +131,7 @@ fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
             "Commits that ended without a result.",
             metrics.commit_failures,
         ),
-        ("raft_records", Gauge, "Records in the state.", metrics.records),
+        ("raft_records", Gauge, "Records in the state machine.", metrics.records),
     ]
 }
 
@@ -170,7 +170,7 @@ fn log_metrics(metrics: &StoreMetrics) -> Vec<Line> {
 fn history_metrics(metrics: &StoreMetrics) -> Vec<Line> {
     use MetricType::{Counter, Gauge};
     vec![
-        ("raft_history_rows", Gauge, "Number of the newest audit log row.", metrics.history_rows),
+        ("raft_history_rows", Gauge, "Highest audit log row number.", metrics.history_rows),
         ("raft_history_removed_rows", Gauge, "Audit log rows removed by retention.", metrics.history_anchor),
         (
             "raft_history_complete_rows",
@@ -218,7 +218,7 @@ fn consistency_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line
         (
             "raft_format_level",
             Gauge,
-            "The format level the cluster writes, as far as this node knows.",
+            "The cluster's active format level, as seen by this node.",
             u64::from(status.format_level),
         ),
         (

@@ -25,7 +25,7 @@ async fn all_cases_on_leader_and_follower() {
     cluster.on_both_roles(rows::every_call_writes_one_row).await;
 }
 
-/// Sets a policy for `user`, which denies the scope to all other administrators.
+/// Sets a policy for `user`. As a side effect, all other administrators lose access to the scope.
 pub(crate) async fn set_policy(admin: &Admin<'_>, name: &str, scope: &str, action: &str, user: &str) {
     let form = format!(
         "name={name}&scope={scope}&action={action}&user={user}&realm=*&client=*&time=&active=True&enforce=true"

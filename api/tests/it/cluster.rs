@@ -41,7 +41,7 @@ async fn node_ids_are_unique_and_tokens_are_shown_once() {
     assert_eq!(status.value()["invited"], json!([2, 3]));
     assert!(!status.text().contains(&token[2..]));
     let (code, message, _) = admin.post("/cluster/token", "replaces=7").await.error();
-    assert_eq!((code, message.as_str()), (-311, "node 7 cannot be replaced: the members are 1"));
+    assert_eq!((code, message.as_str()), (-311, "node 7 cannot be replaced; current members: 1"));
     let (_, message, _) = admin.post("/cluster/token", "lifetime=0").await.error();
     assert!(message.contains("between 1 and 604800 seconds"), "{message}");
 }
@@ -53,7 +53,7 @@ async fn invalid_membership_changes_are_explained() {
     for (path, form, expected) in [
         ("/cluster/remove", "", "Missing parameter: 'node'"),
         ("/cluster/remove", "node=two", "whole number"),
-        ("/cluster/remove", "node=7", "there is no node 7 to remove: the members are 1"),
+        ("/cluster/remove", "node=7", "cannot remove unknown node 7; current members: 1"),
         ("/cluster/remove", "node=1", "node 1 is the only voter and cannot be removed"),
         ("/cluster/leave", "", "node 1 is the only voter and cannot be removed"),
         ("/cluster/transfer", "node=7", "node 7 is not a voter and cannot become leader; voters: 1"),

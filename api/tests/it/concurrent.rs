@@ -1,5 +1,5 @@
-//! Concurrent clients on all nodes: writes are immediately visible on other nodes, and every node's audit log has the
-//! same single row per request.
+//! Runs concurrent clients against all nodes. Writes must be visible on other nodes immediately, and all audit logs
+//! must be identical, with one row per request.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -39,7 +39,7 @@ impl<'a> RoundRobin<'a> {
     }
 }
 
-/// Creates and removes a client's tokens; returns the number of its requests.
+/// Creates and removes one client's tokens. Returns the number of requests sent.
 async fn client(mut nodes: RoundRobin<'_>, client: usize) -> usize {
     let first = nodes.step;
     for round in 0..ROUNDS {

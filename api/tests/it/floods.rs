@@ -14,7 +14,7 @@ use tokio::sync::watch;
 
 use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT, TestResponse, form_request};
 
-/// `openssl passwd -5 -salt tessera demo`.
+/// The hash of `demo`, generated with `openssl passwd -5 -salt tessera demo`.
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
 const CLIENT: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 
@@ -77,7 +77,7 @@ impl<'a> CommitMeter<'a> {
     }
 }
 
-/// The permissions table lists every route; a separate test ensures that.
+/// The routes are taken from the permissions table. A separate test checks that the table is complete.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_route_limits_unauthenticated_writes() {
     let server = Server::with(settings(2, 2)).await;

@@ -69,7 +69,7 @@ fn parse(text: &str) -> BTreeMap<String, Family> {
     families
 }
 
-/// Returns the family a sample belongs to: a histogram's samples have suffixes.
+/// Returns the metric family of a sample, stripping any histogram suffix.
 fn family_of<'a>(name: &'a str, exists: &dyn Fn(&str) -> bool) -> &'a str {
     if exists(name) {
         return name;

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::server::Server;
 
-/// Every `{name}` in a path must be described as a path parameter, and nothing else (`OpenAPI` 3.1, "Path Templating").
+/// The documented path parameters must match the `{name}` placeholders exactly (`OpenAPI` 3.1, "Path Templating").
 #[tokio::test(flavor = "multi_thread")]
 async fn every_endpoint_is_described() {
     let server = Server::start().await;

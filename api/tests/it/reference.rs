@@ -1,4 +1,4 @@
-//! Runs the LinOTP API test cases, whose modules mirror the URLs, on the leader and on a follower.
+//! Runs the LinOTP API test cases on the leader and on a follower. The test modules are named after the URLs.
 
 use std::panic::AssertUnwindSafe;
 

@@ -1,7 +1,7 @@
 //! Access control: runs every call in `table.txt` as every kind of caller.
 //!
-//! The realms `ours` and `theirs` have a user and a token each; `ours` shares another token with a third realm. A
-//! refused call must change none of them and reveal nothing about `theirs`.
+//! The realms `ours` and `theirs` each have one user and one token. Another token is in both `ours` and a third realm.
+//! A rejected call must not change any of these, or reveal anything about `theirs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -107,7 +107,7 @@ struct Line {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
-    /// 401.
+    /// The reply has status 401.
     Unauthenticated,
     /// The API key lacks the scope.
     OutOfScope,
@@ -247,7 +247,7 @@ fn classify(answer: &TestResponse, posts: bool) -> Outcome {
     let reply: Value = serde_json::from_str(&text).unwrap_or_default();
     let error = &reply["result"]["error"];
     let message = error["message"].as_str().unwrap_or_default();
-    if answer.status == StatusCode::FORBIDDEN && message.contains("the scopes of the API key") {
+    if answer.status == StatusCode::FORBIDDEN && message.contains("lacks the scope required") {
         return Outcome::OutOfScope;
     }
     // Imports report denials without the error code.
@@ -255,7 +255,7 @@ fn classify(answer: &TestResponse, posts: bool) -> Outcome {
 }
 
 fn is_denial(text: &str) -> bool {
-    ["the right", "the permission", "permission"]
+    ["the right", "the '", "permission"]
         .iter()
         .any(|end| text.contains(&format!("do not have {end}")))
 }
@@ -356,7 +356,7 @@ async fn access_matches_the_table() {
     for line in Line::all() {
         let (answered, refused): (Vec<&Caller>, Vec<&Caller>) =
             callers.iter().partition(|caller| line.expected(caller).0 == Outcome::Allowed);
-        // Run these concurrently, because none may change anything.
+        // These calls must not change anything, so they can run concurrently.
         let before = token_records(&server);
         problems.extend(join_all(refused.iter().map(|caller| line.check(&server, caller))).await);
         if token_records(&server) != before {

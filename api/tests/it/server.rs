@@ -178,7 +178,6 @@ impl Server {
         self.send_from(Ipv4Addr::LOCALHOST, request).await
     }
 
-    /// Sends a request from this address.
     pub(crate) async fn send_from(&self, client: Ipv4Addr, request: Request<Body>) -> TestResponse {
         let peer = SocketAddr::from((client, 4711));
         let (parts, body) = self.router.handle(peer, request).await.into_parts();

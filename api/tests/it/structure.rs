@@ -15,7 +15,7 @@ const GROUPS: &[(&str, &str)] = &[
 ];
 
 /// The crates that `tessera-core` may depend on. None of them performs I/O, reads a clock or starts a thread.
-/// `getrandom` with `libc` and `cfg-if` comes with a default feature of `aead` and is not called.
+/// `getrandom` (with `libc` and `cfg-if`) is pulled in by a default feature of `aead`, but is never called.
 const CORE_ALLOWED_DEPENDENCIES: &str = "\
     aead aes aes-gcm block-buffer block-padding cbc cfg-if cipher cmac cmov const-oid core_detect cpubits
     cpufeatures crypto-common ctr ctutils curve25519-dalek curve25519-dalek-derive data-encoding dbl digest

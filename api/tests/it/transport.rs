@@ -95,7 +95,7 @@ async fn connections_are_kept_until_the_server_stops() {
     assert!(TcpStream::connect(address).await.is_err());
 }
 
-/// RFC 9110 section 9.3.2.
+/// Required by RFC 9110 section 9.3.2.
 #[tokio::test(flavor = "multi_thread")]
 async fn head_and_get_return_the_same_headers() {
     let server = Server::start().await;

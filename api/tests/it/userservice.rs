@@ -1,4 +1,4 @@
-//! Tests LinOTP's self-service API on the leader, on a follower, and rotating through all nodes.
+//! Tests LinOTP's self-service API on the leader, on a follower, and with requests spread across all nodes.
 
 #[expect(dead_code, reason = "the core tests use the rest")]
 #[path = "../../../core/tests/it/phone.rs"]

@@ -21,7 +21,7 @@ async function signIn() {
   document.body.append(dialog);
   let page = await fetchPage("/manage/login?next=/manage/");
   for (;;) {
-    const form = page.querySelector("form.door");
+    const form = page.querySelector("form.form-card");
     if (!(form instanceof HTMLFormElement)) break;
     dialog.replaceChildren(document.adoptNode(form));
     if (!dialog.open) dialog.showModal();
@@ -41,7 +41,7 @@ async function signIn() {
 
 document.addEventListener("submit", async (event) => {
   const [form, button] = [event.target, event.submitter];
-  const isOurs = form instanceof HTMLFormElement && form.method === "post" && form.matches(".desk :has([name=csrf_token])");
+  const isOurs = form instanceof HTMLFormElement && form.method === "post" && form.matches(".admin-layout :has([name=csrf_token])");
   if (!isOurs || Date.now() - lastResponseAt < IDLE_MS) return;
   event.preventDefault();
   event.stopImmediatePropagation();

@@ -198,10 +198,10 @@ impl AdminLayout<'_> {
                 (content)
             }
         };
-        document(language, title, "Tessera", "desk", &html! { (self.sidebar()) (main) (self.shortcuts()) })
+        document(language, title, "Tessera", "admin-layout", &html! { (self.sidebar()) (main) (self.shortcuts()) })
     }
 
-    /// Renders the shortcut list that `?` opens.
+    /// Renders the list of keyboard shortcuts, which is opened by pressing `?`.
     fn shortcuts(&self) -> Markup {
         let language = self.language;
         let global_keys = [

@@ -65,7 +65,7 @@ fn selfservice(mut table: RouteTable) -> RouteTable {
     use Access::{Open, User};
     use Methods::{Any, Get, Post};
 
-    // Omit the test pages if `/validate/check` is disabled, because they would offer the same check.
+    // Omit the test login pages if `/validate/check` is disabled, because they would bypass that setting.
     if !table.shared.settings.is_disabled("/validate/check") {
         table = selfservice::test_login::handler::PATHS.iter().fold(table, |table, path| {
             table.add_page(path, Any, Open, selfservice::test_login::handler::page)

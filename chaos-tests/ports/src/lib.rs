@@ -2,13 +2,13 @@
 
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 
-/// Below the ephemeral range, so that no outgoing connection takes the port of a stopped server.
+/// Ports are chosen below the ephemeral range, so that an outgoing connection cannot take a stopped server's port.
 const FIRST_PORT: u16 = 10_000;
 const PORT_COUNT: u16 = 4000;
 
 /// Reserves `count` consecutive TCP and UDP ports on all local addresses until the process exits. Returns the first.
 ///
-/// A UDP socket bound at a fixed offset from each port acts as a lock between tests. The port itself stays free.
+/// Tests lock a port by binding a UDP socket at a fixed offset from it, which leaves the port itself free.
 #[expect(clippy::panic, reason = "only tests and benchmarks call this")]
 pub fn free_ports(count: u16) -> u16 {
     let reserve = |port| {

@@ -206,7 +206,6 @@ impl Cluster {
         Ok(command)
     }
 
-    /// Waits until the given nodes report ready.
     pub async fn wait_ready(&mut self, ids: &[u64]) -> Result<()> {
         for id in ids {
             let started = Instant::now();

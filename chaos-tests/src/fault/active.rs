@@ -11,7 +11,6 @@ use crate::operator::{self, JoinMethod};
 pub struct ActiveFaults {
     switches: BTreeSet<(u64, String)>,
     full_disks: BTreeSet<u64>,
-    /// The node that is joining, if any.
     joining: Option<u64>,
 }
 
@@ -78,7 +77,7 @@ impl ActiveFaults {
         let Some(new_node) = self.joining else { return Ok(()) };
         let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != new_node).collect();
         cluster.history().mark_down(new_node);
-        // On a busy machine, an election can outlast the commit timeout. Removal is idempotent.
+        // Retry, since an election can outlast the commit timeout on a busy machine. Removal is idempotent.
         operator::retry_while_unavailable(cluster, &others, &["cluster", "remove", &new_node.to_string()])
             .await?;
         let status = cluster.wait_for_exit(new_node).await?;

@@ -78,7 +78,6 @@ impl Specification for HotpToken {
     }
 }
 
-/// Checks each token's history for linearizability.
 pub fn check(record: &Record) -> Report {
     let mut tokens: BTreeMap<&str, Vec<(Call<Operation>, String)>> = BTreeMap::new();
     for attempt in record.attempts.iter().filter(|attempt| attempt.kind == TokenKind::Hotp) {

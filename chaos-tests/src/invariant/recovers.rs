@@ -2,7 +2,7 @@
 //!
 //! If a quorum has been up and connected for [`TIMEOUT`], a login sent in that period must have been accepted or
 //! rejected. Clients send continuously during faults, so a gap means that the cluster is unavailable. Each run reports
-//! the actual recovery times ([`recoveries`]).
+//! the actual recovery times ([`recovery_times`]).
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ pub fn recoveries(record: &Record) -> Vec<Duration> {
     spans.iter().skip(1).filter_map(|(from, answer, _)| Some((*answer)?.saturating_sub(*from))).collect()
 }
 
-/// Returns the periods with a quorum as (start, first response to a request sent in the period, end).
+/// Returns each period with a quorum as `(start, first response, end)`. Only requests sent in the period count.
 fn quorum_periods(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
     let mut answers: Vec<(Duration, Duration)> = record
         .attempts

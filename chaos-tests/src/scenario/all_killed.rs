@@ -1,5 +1,5 @@
-//! All three nodes are killed at the same instant under load and restarted, three times: no acknowledged enrollment,
-//! counter or fail counter is lost.
+//! Kills all three nodes simultaneously under load and restarts them, three times in a row. Every acknowledged
+//! enrollment, counter update and fail counter update must survive.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Steps the nodes' wall clocks, including the leader's, by seconds, hours and days during TOTP logins.
 //!
-//! One wrong clock has no effect, even on the leader or at startup. If all clocks are wrong, cluster time follows
-//! them and recovers soon after they are corrected.
+//! A single wrong clock must have no effect, even on the leader or at startup. If all clocks are wrong, cluster time is
+//! wrong too, but it recovers soon after the clocks are corrected.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const SECOND: i64 = 1_000;
 const HOUR: i64 = 3_600 * SECOND;
 const DAY: i64 = 24 * HOUR;
 
-/// Long enough for a node's readings of its peers' clocks to expire.
+/// Long enough for each node's samples of the other nodes' clocks to expire.
 const SETTLE_TIME: Duration = Duration::from_millis(1_500);
 
 /// Shifts each node's clock in turn, then all clocks at once.

@@ -37,11 +37,9 @@ const ROUNDS: usize = 6;
 pub enum Injected {
     /// Control run without the defect.
     No,
-    /// The defect is injected into every node.
     Yes,
 }
 
-/// Number of violations per invariant.
 struct ViolationCounts {
     no_replay: usize,
     no_false_rejection: usize,
@@ -100,7 +98,7 @@ fn options(injected: Injected, defect: &str) -> Options {
     Options { faults, ..Options::default() }
 }
 
-/// Defect: transactions are applied despite stale reads. Exposed by sending the same OTPs to all nodes concurrently.
+/// Makes nodes apply transactions despite stale reads, and exposes this by sending each OTP to all nodes at once.
 pub async fn skipped_revision_check(injected: Injected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         // Enable the defect only after bootstrap, or one of two concurrent node admissions would be lost.
@@ -125,7 +123,7 @@ pub async fn skipped_revision_check(injected: Injected) -> Result<ScenarioReport
     scenario::run("skipped_revision_check", 3, body).await
 }
 
-/// Defect: entries are reported durable before they are flushed. Exposed by killing all nodes at once under load.
+/// Makes nodes report entries as durable before flushing them, and exposes this by killing all nodes under load.
 ///
 /// Only a majority is restarted. The third node may have applied entries that the others lost; Raft cannot recover from
 /// that, and the node would stop. With two nodes, the elected one has every entry that the other has.
@@ -176,8 +174,8 @@ async fn kill_all_under_load(
     Ok(nothing_lost::violations(&before, &listing).len())
 }
 
-/// Defect: the reply table is dropped. Exposed by losing the leader's responses, so that a follower proposes its
-/// transactions again.
+/// Makes nodes discard the reply table, and exposes this by dropping the leader's responses so that a follower proposes
+/// its transactions again.
 pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let node_clients = cluster.node_clients().await?;

@@ -15,7 +15,6 @@ use crate::wait;
 /// Default for `TESSERA_KILL_ROUNDS`.
 const ROUNDS: u64 = 15;
 
-/// Number of clients that enroll tokens concurrently.
 const ENROLLMENT_CLIENTS: u64 = 8;
 
 pub async fn run() -> Result<ScenarioReport> {
@@ -37,7 +36,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         cluster.kill(&node).await?;
         clients.stop().await?;
         if round % 3 == 0 {
-            // Recovery also writes, so kill the node during recovery too.
+            // Recovery writes to disk as well, so kill the node again while it is recovering.
             for id in &node {
                 cluster.launch(*id)?;
             }

@@ -74,7 +74,7 @@ async fn scenario(
     invariant::check_all(cluster.history(), &node_clients, rng).await
 }
 
-/// Kills or freezes the leader `rounds` times, waiting for `logins_between` successful logins before each round.
+/// Kills or freezes the leader `rounds` times, each time after `logins_per_round` successful logins.
 pub(super) async fn disrupt_leaders(
     cluster: &mut Cluster,
     rng: &mut SeededRng,

@@ -1,4 +1,4 @@
-//! Partitions the leader from all nodes, in one direction only, or from half of the nodes.
+//! Partitions the leader in several ways: completely, in one direction only, and from half of the nodes.
 //!
 //! The majority must resume serving, the old leader must return no wrong results, and all nodes must agree afterwards.
 //!

@@ -147,7 +147,7 @@ pub(super) async fn finish(
     invariant::check_all(cluster.history(), node_clients, rng).await
 }
 
-/// Counts logins by failover clients that were neither accepted nor rejected.
+/// Counts the logins that were neither accepted nor rejected, among those sent by clients that can fail over.
 fn count_indeterminate(record: &Record) -> usize {
     let attempts = record.attempts.iter().filter(|attempt| attempt.node.is_none());
     attempts.filter(|attempt| !matches!(attempt.outcome, Outcome::Accepted | Outcome::Rejected)).count()

@@ -50,7 +50,6 @@ const REPLAYED_OTPS: usize = 6;
 /// Keeps so few log entries after a snapshot that a lagging node has to install the snapshot.
 const KEEP_ENTRIES: &str = "keep-entries 100";
 
-/// Runs all rounds.
 pub async fn run() -> Result<ScenarioReport> {
     let nodes = u16::try_from(environment::number("TESSERA_CHAOS_NODES", NODES)).unwrap_or(3);
     let options = Options {

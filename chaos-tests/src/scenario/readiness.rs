@@ -30,7 +30,7 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
             let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != hung).collect();
             cluster.history().mark_down(hung);
             cluster.set_fault(hung, DISK_HANGS)?;
-            // Keep writing: a node notices a hung disk only on a write, and it picks up fault switches with a delay.
+            // Keep writing, because the fault takes a moment to apply and a node only notices it when it writes.
             let writer = cluster.client_for(&others).await?;
             let writes = async {
                 loop {

@@ -1,6 +1,6 @@
 //! Kills the leader while the other nodes' disks are too slow to persist a vote within the usual timeout.
 //!
-//! At least one node must report ready while the election is within the commit timeout. After that, none may do so.
+//! At least one node must stay ready until the election outlasts the commit timeout. Then all must report not ready.
 
 use std::time::{Duration, Instant};
 
@@ -23,7 +23,7 @@ const OBSERVATION_PERIOD: Duration = Duration::from_millis(1_500);
 /// How long the election lasts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Election {
-    /// Logins can wait for the election to finish. The disks stay slow.
+    /// The election finishes before logins time out. The disks stay slow throughout.
     WithinCommitTimeout,
     /// Logins time out before the election finishes.
     BeyondCommitTimeout,

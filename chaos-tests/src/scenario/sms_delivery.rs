@@ -22,7 +22,6 @@ const ROUNDS: u64 = 20;
 
 const PIN: &str = "1234";
 
-/// Kills a node in each round.
 pub async fn run() -> Result<ScenarioReport> {
     run_rounds(environment::number("TESSERA_MESSAGE_ROUNDS", ROUNDS)).await
 }

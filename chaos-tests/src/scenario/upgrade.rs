@@ -13,7 +13,7 @@ use crate::environment::{self, SeededRng};
 use crate::scenario::{self, ScenarioReport};
 use crate::{http, invariant, operator, wait};
 
-/// Produces more log entries than the nodes retain, even if each entry batches one login from every client.
+/// Enough logins to exceed the nodes' log retention, even if each log entry batches one login from every client.
 const LOGINS_PER_STEP: usize = 500;
 const SNAPSHOT_ATTEMPTS: usize = 5;
 
@@ -65,7 +65,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
 /// Keeps `follower` down until `leader` has purged the entries that the follower is missing.
 async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64) -> Result<()> {
     let leader_id = leader.to_string();
-    // Retry, because openraft delays purging entries that are being replicated, and then no snapshot is needed.
+    // Retry, because openraft keeps entries that are being replicated, so the follower may not need a snapshot.
     for _ in 0..SNAPSHOT_ATTEMPTS {
         if cluster.wait_leader().await? != leader {
             operator::run_ok(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;

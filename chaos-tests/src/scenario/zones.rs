@@ -1,4 +1,4 @@
-//! Checks that `cluster status` warns if one zone has most voters, and that leadership moves to the preferred zone.
+//! Checks that `cluster status` warns if one zone holds a quorum, and that leadership moves to the preferred zone.
 
 use anyhow::{Context as _, Result, ensure};
 

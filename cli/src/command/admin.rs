@@ -147,7 +147,7 @@ impl ApiKey {
             }
             Self::List => list_keys(client, format).await,
             Self::Revoke(KeyName { name }) => {
-                anyhow::ensure!(client.revoke_api_key(&name).await?, "there is no API key {name}");
+                anyhow::ensure!(client.revoke_api_key(&name).await?, "API key {name} not found");
                 output::result(format, &format!("API key {name} revoked"), &json!({ "name": name }))
             }
         }

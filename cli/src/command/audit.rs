@@ -22,7 +22,7 @@ pub(crate) enum Audit {
     Search(search::Search),
     /// Export the audit log for offline verification, or as CSV.
     #[command(
-        after_help = "Examples:\n  tessera audit export trail.jsonl\n  tessera audit export trail.csv --csv"
+        after_help = "Examples:\n  tessera audit export audit.jsonl\n  tessera audit export audit.csv --csv"
     )]
     Export(search::Export),
     /// Print the public key that verifies audit log signatures.
@@ -32,10 +32,10 @@ pub(crate) enum Audit {
     Key,
     /// Verify the hash chain and signatures of the audit log on every node, and compare the nodes.
     #[command(
-        after_help = "Exits with 1 if a row was modified, removed or reordered, if no row is signed, or if \
+        after_help = "Exits with 1 if a row was modified, removed or reordered, if no rows are signed, or if \
             two nodes differ; with 3 if a node is unreachable. Each node is contacted at the URL in its own \
             configuration. --file works offline.\n\nExamples:\n  tessera audit verify\n  tessera audit verify --json\n  \
-        tessera audit verify --file trail.jsonl --key audit-key.pem"
+        tessera audit verify --file audit.jsonl --key audit-key.pem"
     )]
     Verify(Verify),
 }
@@ -65,7 +65,7 @@ struct NodeResult {
 }
 
 impl NodeResult {
-    /// Whether the whole chain is consistent, but no signature covers any of its rows.
+    /// Returns true if the hash chain is intact but none of its rows are signed.
     fn is_unsigned(&self) -> bool {
         let is_unsigned = |check: &HistoryCheck| check.fault.is_none() && self.signed <= check.anchor.row;
         self.problem.is_none() && self.check.as_ref().is_some_and(is_unsigned)
@@ -170,13 +170,13 @@ async fn verify(client: &Client, node: String, url: String) -> NodeResult {
 
 fn describe_violation(outcome: &NodeResult) -> Option<String> {
     if outcome.is_unsigned() {
-        return Some(format!("node {}: no row of the audit log is signed", outcome.node));
+        return Some(format!("node {}: the audit log has no signed rows", outcome.node));
     }
     let error = outcome.check.as_ref()?.fault.as_ref()?;
     Some(format!("node {}: {}", outcome.node, error.text))
 }
 
-/// Finds the first row that differs between two nodes whose chains are each valid.
+/// Finds the first row at which two nodes' audit logs diverge, even though both hash chains are valid.
 async fn first_difference(client: &Client, nodes: &[NodeResult]) -> anyhow::Result<Option<String>> {
     let checked: Vec<(&NodeResult, &HistoryCheck)> =
         nodes.iter().filter_map(|node| Some((node, node.check.as_ref()?))).collect();

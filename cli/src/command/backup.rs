@@ -24,7 +24,6 @@ use super::timestamp::{self, now};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// Size limit for a passphrase file.
 const PASSPHRASE_BYTES_MAX: u64 = 4096;
 /// Prefix of generated backup file names; the timestamp follows.
 const NAME_PREFIX: &str = "tessera-";
@@ -254,7 +253,7 @@ impl Restore {
                 restored.advanced, restored.unusable
             )),
             None => output::note(
-                "OTPs used after the backup was taken will be accepted once more; see --advance-counters.",
+                "OTPs used after the backup was taken can be used again; see --advance-counters.",
             ),
         }
         if restored.invalidated_keys > 0 {
@@ -294,7 +293,7 @@ fn keep_newest(directory: &Path, keep: usize) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Formats an RFC 3339 timestamp for a terminal; scripts get it unchanged.
+/// Reformats an RFC 3339 timestamp for display on a terminal. Redirected output keeps the original format.
 fn display_time(instant: &str) -> String {
     timestamp::format_for_output(instant, |text| format!("{} UTC", timestamp::format_seconds(text)))
 }

@@ -9,7 +9,6 @@ use tessera_node::{file, tls};
 use crate::exit::UsageError;
 use crate::output;
 
-/// Size limit for a PEM file.
 const PEM_BYTES_MAX: u64 = 256 * 1024;
 
 #[derive(Debug, Subcommand)]

@@ -56,7 +56,7 @@ pub(crate) enum Cluster {
     Shrink(shrink::Shrink),
     /// Remove a node permanently.
     #[command(after_help = "Example:\n  tessera cluster remove 3\n\n\
-        A leader transfers leadership first. The command fails if the remaining reachable nodes would not \
+        If the node is the leader, it steps down first. The command fails if the remaining reachable nodes would not \
         form a quorum. The removed node shuts down; its ID and data directory cannot be reused.")]
     Remove(remove_and_transfer::Remove),
     /// Replace a running or failed node with a new one.

@@ -7,7 +7,7 @@ use tessera_client::ShowRequest;
 use super::connection::Connection;
 use crate::output;
 
-/// Maximum number of serials offered.
+/// Maximum number of token serials to suggest.
 const TOKENS_MAX: u64 = 100;
 /// Request timeout in seconds; short, because the user is waiting at the prompt.
 const TIMEOUT_SECONDS: u64 = 2;

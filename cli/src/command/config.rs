@@ -69,7 +69,7 @@ impl Config {
                 let clock = client.set_policy_time_zone(&set.value).await?;
                 let suffix = clock
                     .as_ref()
-                    .map_or(String::new(), |clock| format!("; the current time for policies is {clock}"));
+                    .map_or(String::new(), |clock| format!("; the current time in this zone is {clock}"));
                 let value = json!({ "set": set.key, "policy_clock": clock });
                 output::result(format, &format!("{} set{suffix}", set.key), &value)?;
             }

@@ -125,7 +125,7 @@ impl Connection {
 
     /// Returns the CA certificates from `--ca` or `TESSERA_CA`, falling back to `saved_ca`.
     fn explicit_ca_or(&self, saved_ca: impl FnOnce() -> Option<String>) -> anyhow::Result<Option<String>> {
-        // The variable is not bound to `--ca`, because `tessera cert` uses that option for the cluster CA.
+        // `TESSERA_CA` is read manually, not through `--ca`, because `tessera cert` uses `--ca` for the cluster CA.
         let from_env = || std::env::var_os("TESSERA_CA").filter(|path| !path.is_empty()).map(PathBuf::from);
         match self.ca.clone().or_else(from_env) {
             // `--ca ''` selects the public CAs.

@@ -209,8 +209,7 @@ impl Rotate {
     }
 }
 
-/// Fetches the key status, waiting briefly for the nodes to load a newly added key: they poll their key
-/// files.
+/// Fetches the key status. Nodes poll their key files, so this waits briefly for them to load a newly added key.
 async fn status_after_reload(client: &Client, to: Option<u64>) -> Result<KeyStatus, ClientError> {
     let started = Instant::now();
     loop {

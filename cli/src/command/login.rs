@@ -25,7 +25,7 @@ const OTP_REQUIRED_PREFIX: &str = "The OTP of your token is needed";
     tessera login --use https://otp1:7480\n\n\
     Prompts for missing credentials. One session per cluster is saved in \
     $XDG_STATE_HOME/tessera/session.json or ~/.local/state/tessera/session.json. Later commands use the \
-    most recent login, or with --url the session for that cluster.")]
+    most recent login, unless --url selects another cluster.")]
 pub(crate) struct Login {
     /// List saved sessions
     #[arg(long)]
@@ -88,8 +88,8 @@ fn credentials(connection: &Connection) -> anyhow::Result<(String, Secret)> {
     Ok((user, password))
 }
 
-/// Fetches the node URLs, so that the session can be found by any of them. Returns none for LinOTP servers
-/// and for administrators who may not see the cluster status.
+/// Fetches the node URLs, so that the saved session can be looked up by any of them. Returns an empty list for LinOTP
+/// servers and for administrators who are not allowed to view the cluster status.
 async fn nodes(client: &Client) -> Vec<String> {
     match tokio::time::timeout(NODES_TIMEOUT, client.cluster_status()).await {
         Ok(Ok(status)) => {

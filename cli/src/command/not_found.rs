@@ -1,8 +1,8 @@
-//! Reporting for lists that are empty because the requested object does not exist.
+//! Tells the user when a list is empty because the requested object does not exist.
 
 use crate::output::{self, Format};
 
-/// Reports a missing object. Scripts get the message on standard error and still receive their empty list.
+/// Reports a missing object. For scripts, this only warns on standard error, so the empty list is still printed.
 ///
 /// # Errors
 /// Returns the message as an error when printing text to a terminal.

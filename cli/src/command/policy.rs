@@ -241,7 +241,7 @@ async fn show(client: &Client, format: Format, name: String) -> anyhow::Result<(
     let filter = PolicyFilter { name: name.clone(), inactive: true, ..PolicyFilter::default() };
     let policies = client.list_policies(&filter).await?;
     let policy = policies.iter().find(|policy| policy.name == name);
-    let policy = policy.with_context(|| format!("there is no policy {name}"))?;
+    let policy = policy.with_context(|| format!("policy {name} not found"))?;
     if format == Format::Json {
         return output::json(&value(policy));
     }
@@ -273,7 +273,7 @@ impl Delete {
         }
         anyhow::ensure!(
             missing.is_empty(),
-            "there is no policy {}",
+            "policy {} not found",
             missing.iter().map(|name| **name).collect::<Vec<_>>().join(", ")
         );
         Ok(())

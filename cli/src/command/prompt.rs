@@ -22,7 +22,7 @@ pub(super) fn is_interactive() -> bool {
 /// Returns the flag's value, or prompts for it.
 ///
 /// # Errors
-/// If the value is missing and there is no terminal.
+/// Fails if the value is missing and there is no terminal to prompt on.
 pub(super) fn value_or_prompt(
     value: Option<String>,
     flag: &str,
@@ -57,7 +57,7 @@ pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> a
     match file {
         Some(path) => read_secret(path),
         None if is_interactive() => ask_secret(&format!("{}{suffix}", field.label)),
-        None => Err(UsageError("--secret-file is missing: the account needs a password".to_owned()).into()),
+        None => Err(UsageError("the account requires a password; pass --secret-file".to_owned()).into()),
     }
 }
 
@@ -117,7 +117,7 @@ pub(super) struct Confirmation {
 }
 
 impl Confirmation {
-    /// Returns true if a prompt is needed. Without a terminal the command just runs, so scripts need no flag.
+    /// Returns true if a prompt is needed. There is no prompt without a terminal, so scripts do not need `--yes`.
     pub(super) fn needs_prompt(self) -> bool {
         !self.yes && is_interactive()
     }
@@ -127,10 +127,7 @@ impl Confirmation {
         self.yes
     }
 
-    /// Asks for confirmation if a prompt is needed.
-    ///
-    /// # Errors
-    /// If the user declines.
+    /// Asks for confirmation if necessary, and returns an error if the user declines.
     pub(super) fn confirm(self, question: &str) -> anyhow::Result<()> {
         anyhow::ensure!(!self.needs_prompt() || ask_yes_no(question)?, "cancelled; nothing was changed");
         Ok(())
@@ -159,7 +156,7 @@ pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
 /// Prompts for a secret with echo disabled. The secret may be empty.
 ///
 /// # Errors
-/// If reading fails, or [`Interrupted`] on Ctrl-C.
+/// Returns [`Interrupted`] on Ctrl-C, or another error if reading fails.
 pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
     let original_mode = tcgetattr(stdin()).context("cannot disable terminal echo")?;
     let code = |index| original_mode.special_codes[index];

@@ -116,10 +116,7 @@ fn into_error(outcome: Result<(), String>) -> anyhow::Result<()> {
     outcome.map_err(anyhow::Error::msg)
 }
 
-/// Tests a provider and prints the result.
-///
-/// # Errors
-/// If the test fails.
+/// Tests a provider and prints the result. Returns an error if the test fails.
 async fn test(
     client: &Client,
     format: Format,
@@ -127,7 +124,7 @@ async fn test(
     to: Option<&str>,
 ) -> anyhow::Result<()> {
     if let Err(problem) = client.test_provider(kind, name, to).await? {
-        anyhow::bail!("test of provider {name} failed: {problem}");
+        anyhow::bail!("test failed for provider {name}: {problem}");
     }
     let text = match to {
         Some(to) => format!("provider {name} accepted a message for {to}"),
@@ -160,7 +157,7 @@ impl Name {
                 Err(UsageError(format!("multiple providers are named {}; select one with --type", self.name))
                     .into())
             }
-            (None, _) => anyhow::bail!("there is no provider {}", self.name),
+            (None, _) => anyhow::bail!("provider {} not found", self.name),
         }
     }
 }

@@ -120,7 +120,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let rows = all.clients.iter().cloned().map(|entry| {
         let transport = match entry.certificate {
             Some(host) => format!("TLS, {host}"),
-            None if entry.allow_unsigned => "UDP, may be unsigned".to_owned(),
+            None if entry.allow_unsigned => "UDP, unsigned allowed".to_owned(),
             None => "UDP".to_owned(),
         };
         vec![entry.name, entry.addresses.join(","), entry.realm.unwrap_or_default(), transport]
@@ -150,7 +150,7 @@ async fn test(
     mut state: Option<String>,
 ) -> anyhow::Result<()> {
     let all = client.radius_clients().await?;
-    anyhow::ensure!(all.clients.iter().any(|entry| entry.name == name), "there is no RADIUS client {name}");
+    anyhow::ensure!(all.clients.iter().any(|entry| entry.name == name), "RADIUS client {name} not found");
     print_warnings(&all);
     loop {
         let pass = prompt::secret_from_stdin(if state.is_some() { "Answer" } else { "PIN and OTP" })?;

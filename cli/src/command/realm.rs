@@ -64,7 +64,7 @@ impl Realm {
                     delete.confirmation.confirm(&deletion_prompt(client, &delete.name).await?)?;
                 }
                 let deleted = client.delete_realm(&delete.name).await?;
-                anyhow::ensure!(deleted, "there is no realm {}", delete.name);
+                anyhow::ensure!(deleted, "realm {} not found", delete.name);
                 output::result(format, &format!("realm {} deleted", delete.name), &json!({ "deleted": true }))
             }
             Self::Default(default) => default.run(client, format).await,
@@ -76,14 +76,14 @@ impl Realm {
 /// for administrators who may not list realms.
 ///
 /// # Errors
-/// If the realm does not exist and text output goes to a terminal.
+/// Fails if the realm does not exist, but only when printing text to a terminal.
 pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     if name.trim().is_empty() || name.contains(['*', '?', ',', ':', '\'', '"']) {
         return Ok(());
     }
     let Ok(realms) = client.list_realms().await else { return Ok(()) };
     let is_known = realms.iter().any(|realm| has_name(&realm.name, name));
-    if is_known { Ok(()) } else { not_found::report(format, &format!("there is no realm {name}")) }
+    if is_known { Ok(()) } else { not_found::report(format, &format!("realm {name} not found")) }
 }
 
 fn has_name(realm: &str, name: &str) -> bool {
@@ -179,7 +179,7 @@ async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec
         match resolvers.iter().find(|resolver| resolver.name == *name) {
             Some(resolver) if resolver.spec.is_empty() => Ok(passwd_resolver_spec(name)),
             Some(resolver) => Ok(resolver.spec.clone()),
-            None => Err(anyhow::Error::from(UsageError(format!("there is no resolver {name}")))),
+            None => Err(anyhow::Error::from(UsageError(format!("resolver {name} not found")))),
         }
     };
     names.iter().map(expand).collect()
@@ -192,7 +192,7 @@ impl DefaultRealm {
             return output::result(format, "no default realm", &json!({ "default": null }));
         }
         if let Some(name) = &self.name {
-            anyhow::ensure!(client.set_default_realm(name).await?, "there is no realm {name}");
+            anyhow::ensure!(client.set_default_realm(name).await?, "realm {name} not found");
             return output::result(format, &format!("default realm {name}"), &json!({ "default": name }));
         }
         let name = client.default_realm().await?.map(|realm| realm.name);

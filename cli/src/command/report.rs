@@ -74,7 +74,7 @@ pub(crate) struct Delete {
     confirmation: Confirmation,
 }
 
-/// Parses a day into the server's format. Any time of day is dropped, so that nothing newer is deleted.
+/// Converts a date to the server's format. Any time is rounded down to midnight, to avoid deleting newer reports.
 fn day(text: &str) -> Result<String, String> {
     Timestamp::parse(text).map(|timestamp| timestamp.day().to_owned()).map_err(|problem| problem.to_string())
 }

@@ -51,13 +51,13 @@ pub(super) fn format_resolvers(specifications: &[String]) -> String {
 /// who may not list resolvers.
 ///
 /// # Errors
-/// If the resolver does not exist and text output goes to a terminal.
+/// Fails if the resolver does not exist, but only when printing text to a terminal.
 pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     // The server accepts a specification in brackets after the name.
     let bare_name = name.split('(').next().unwrap_or_default().trim();
     let Ok(resolvers) = client.list_resolvers().await else { return Ok(()) };
     let is_known = resolvers.iter().any(|resolver| resolver.name.eq_ignore_ascii_case(bare_name));
-    if is_known { Ok(()) } else { not_found::report(format, &format!("there is no resolver {bare_name}")) }
+    if is_known { Ok(()) } else { not_found::report(format, &format!("resolver {bare_name} not found")) }
 }
 
 #[derive(Args, Debug)]
@@ -97,17 +97,14 @@ impl Resolver {
                 confirmation.confirm(&format!(
                     "Delete resolver {name}, including its imported users or stored password?"
                 ))?;
-                anyhow::ensure!(client.delete_resolver(&name).await?, "there is no resolver {name}");
+                anyhow::ensure!(client.delete_resolver(&name).await?, "resolver {name} not found");
                 output::result(format, &format!("resolver {name} deleted"), &json!({ "deleted": true }))
             }
         }
     }
 }
 
-/// Tests a resolver and prints the result.
-///
-/// # Errors
-/// If the test fails.
+/// Tests a resolver and prints the result. Returns an error if the test fails.
 async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     let (check, cause) = client.test_resolver_with_cause(name).await?;
     match check {
@@ -125,7 +122,7 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
             }
             let hint = FAILURE_HINTS.iter().find(|(known, _)| cause.as_deref() == Some(known.code()));
             let hint = hint.map(|(_, flags)| format!("; check {flags} in `tessera resolver add`"));
-            anyhow::bail!("test of resolver {name} failed: {problem}{}", hint.unwrap_or_default())
+            anyhow::bail!("test failed for resolver {name}: {problem}{}", hint.unwrap_or_default())
         }
     }
 }
@@ -156,7 +153,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
             output::json(&resolvers)
         }
         Format::Text => {
-            // Only API callers need the specification, so narrow terminals omit it.
+            // Omit the specification column on narrow terminals, since it only matters to API callers.
             let columns = if output::is_wide() { 3 } else { 2 };
             let rows = resolvers.iter().map(|one| [&one.name, &one.kind, &one.spec]);
             let rows = rows.map(|row| row.into_iter().take(columns).cloned().collect());
@@ -167,7 +164,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
 }
 
 async fn show(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
-    let Some(resolver) = client.resolver(name).await? else { anyhow::bail!("there is no resolver {name}") };
+    let Some(resolver) = client.resolver(name).await? else { anyhow::bail!("resolver {name} not found") };
     match format {
         Format::Json => output::json(&json!({
             "name": resolver.name,

@@ -25,7 +25,7 @@ use crate::{exit, output};
 
 /// The lowest open file limit that leaves room for the log, snapshots and peer connections.
 const OPEN_FILES_MIN: u64 = 256;
-/// Added to the commit timeout to get the shutdown grace period for in-flight requests.
+/// On shutdown, in-flight requests get the commit timeout plus this margin to finish.
 ///
 /// Slow requests such as large imports may need up to [`REQUEST_TIMEOUT_FACTOR`] commit timeouts, and are aborted.
 const SHUTDOWN_MARGIN: Duration = Duration::from_secs(5);

@@ -12,7 +12,7 @@ use tessera_node::file::{self, FileError};
 
 /// A separate lock file, because the session file gets replaced and cannot be locked itself.
 const LOCK_FILE: &str = "session.lock";
-/// Owner only: another user who can open the lock file could hold the lock and block every command.
+/// Only the owner may open the lock file. Otherwise another user could hold the lock and block every command.
 const LOCK_MODE: u32 = 0o600;
 /// Size limit for the session file. It may embed a system CA bundle of a few hundred kilobytes.
 const BYTES_MAX: u64 = 4 * 1024 * 1024;
@@ -20,7 +20,7 @@ const BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// The saved session for one cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct SavedSession {
-    /// The servers given at login.
+    /// The server URLs passed to `tessera login`.
     pub(super) urls: Vec<String>,
     /// Node URLs reported by the cluster. The session is also valid for these URLs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

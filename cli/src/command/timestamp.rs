@@ -22,13 +22,10 @@ pub(super) struct Timestamp {
 }
 
 impl Timestamp {
-    /// Parses any format that the CLI or the server prints, less precise variants, `today` and `yesterday`.
+    /// Parses `today`, `yesterday`, or any format that the CLI or server prints, optionally with less precision.
     ///
     /// The formats are `2026-11-21 20:33:12`, `2026-11-21T20:33:12.620+00:00`, `Sat, 21 Nov 2026 20:33:12
     /// GMT` and `21/11/26 20:33`.
-    ///
-    /// # Errors
-    /// If `text` matches none of these formats.
     pub(super) fn parse(text: &str) -> Result<Self, UsageError> {
         Self::read(text, now()).ok_or_else(|| UsageError(format!("'{text}' is not {FORMATS}")))
     }
@@ -144,7 +141,6 @@ pub(super) fn format_for_output(text: &str, format: fn(&str) -> String) -> Strin
     if output::terminal_width().is_some() { format(text) } else { text.to_owned() }
 }
 
-/// Returns the current system time.
 pub(super) fn now() -> UnixMillis {
     let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     UnixMillis(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))

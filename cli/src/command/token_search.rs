@@ -1,4 +1,4 @@
-//! Paging through tokens, and client-side search and sorting by the values shown in tables.
+//! Fetches tokens page by page, and searches and sorts them on the client using the values shown in tables.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ pub(super) fn is_keyword(text: &str) -> bool {
 /// The result of a text search, ordered by serial.
 pub(super) struct FoundTokens {
     pub(super) tokens: Vec<TokenRow>,
-    /// The error, if owner logins could not be searched and matches may be missing.
+    /// Set if the search by owner login failed, in which case the results may be incomplete.
     pub(super) owner_search_error: Option<ClientError>,
 }
 

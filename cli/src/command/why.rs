@@ -32,7 +32,7 @@ impl WhyArgs {
         let mut parameters = vec![("user", self.owner.as_str())];
         parameters.extend(self.realm.as_deref().map(|realm| ("realm", realm)));
         parameters.extend(self.client.as_deref().map(|address| ("client", address)));
-        // `Client::why` would drop the last login's reason code.
+        // Call the endpoint directly, because `Client::why` drops the last login's reason code.
         let reply = client.call(Method::Get, "/admin/why", &parameters).await?;
         let result = reply.pointer("/result/value").unwrap_or(&Value::Null);
         let diagnosis = Diagnosis::deserialize(result).context("invalid reply to /admin/why")?;
@@ -128,7 +128,7 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
         }
         Reason::Forwarded => return format!("logins for {user_label} are forwarded to another server"),
         Reason::UnknownUser => "the user was not found in any of the realm's resolvers",
-        Reason::AmbiguousUser => "several users in the realm have this login",
+        Reason::AmbiguousUser => "several users in the realm have this username",
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
         Reason::AccountDisabled => "the account is disabled in Active Directory",
         Reason::AccountExpired => "the account has expired in Active Directory",
@@ -170,7 +170,7 @@ fn describe_last_login(login: &LastLogin) -> String {
     format!("last login at {} UTC from {client}: {outcome}", format_seconds(time))
 }
 
-/// Returns the STATE cell for a token.
+/// Returns the value of a token's STATE column.
 fn token_state(reason: &str) -> &str {
     match Reason::from_name(reason) {
         Some(Reason::UsedUp) => "used up",

@@ -22,7 +22,7 @@ fn check(env: &DevCluster, audit_log: &str) -> (Option<i32>, String) {
 fn verification_fails_unless_rows_are_signed_with_the_key() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "site", 3);
-    // The log is still unsigned here: the leader's first automatic signature takes a minute.
+    // The log is still unsigned here, because the leader does not sign it automatically until a minute has passed.
     let report = env.json(&["audit", "verify"]);
     assert!(
         report["nodes"].as_array().unwrap().iter().all(|node| node["signed"].as_u64() > Some(0)),
@@ -46,7 +46,7 @@ fn verification_fails_unless_rows_are_signed_with_the_key() {
         std::fs::write(env.path(name), lines.iter().map(|line| format!("{line}\n")).collect::<String>())
             .unwrap();
         let (code, text) = check(&env, name);
-        assert!(code == Some(1) && text.contains("no row is signed"), "{name}: {text}");
+        assert!(code == Some(1) && text.contains("no signed rows"), "{name}: {text}");
     }
     let (file, key) = (env.path("stripped"), env.path("audit-key.pem"));
     let output = tessera(&["audit", "verify", "--file", &file, "--key", &key, "--json"]).output().unwrap();
@@ -55,7 +55,7 @@ fn verification_fails_unless_rows_are_signed_with_the_key() {
 
     std::fs::write(key, OTHER_KEY).unwrap();
     let (code, text) = check(&env, "trail.jsonl");
-    assert!(code == Some(1) && text.contains("another key"), "{text}");
+    assert!(code == Some(1) && text.contains("different key"), "{text}");
 }
 
 #[test]

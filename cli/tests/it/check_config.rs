@@ -82,7 +82,7 @@ fn a_configuration_made_with_the_documented_commands_is_accepted() {
     std::fs::write(&config, text.replace("id = 1", "id = 2")).unwrap();
     let output = check(Path::new(&config));
     assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains("is not for node-2."), "{}", stderr(&output));
+    assert!(stderr(&output).contains("not issued for node-2."), "{}", stderr(&output));
     assert_eq!(run(&["key", "new", &key]).status.code(), Some(1));
     assert_eq!(run(&certificate).status.code(), Some(1));
 }

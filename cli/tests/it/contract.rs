@@ -1,7 +1,7 @@
-//! The API matches `/openapi.json`: `schemathesis` generates requests from it and checks the replies.
+//! Checks the API against `/openapi.json`, using `schemathesis` to generate requests and validate the responses.
 //!
-//! The seed and the number of requests are fixed. `TESSERA_CONTRACT_SEED` sets another seed, and `TESSERA_CONTRACT_SECONDS`
-//! makes it search for that long instead (CONTRIBUTING.md).
+//! By default, the seed and the number of requests are fixed. Set `TESSERA_CONTRACT_SEED` to change the seed, or
+//! `TESSERA_CONTRACT_SECONDS` to fuzz for a given duration (see CONTRIBUTING.md).
 
 use std::process::Command;
 

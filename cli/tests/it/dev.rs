@@ -1,4 +1,4 @@
-//! `tessera dev` end to end: real processes, real connections.
+//! End-to-end tests of `tessera dev`, using real processes and connections.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;

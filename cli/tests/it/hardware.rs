@@ -124,11 +124,11 @@ fn change_by_filter(fixture: &Fixture) {
     std::fs::write(&file, rows + "T1,00112233445566778899,totp\nX1,00112233445566778899\n").unwrap();
     let (code, text) =
         fixture.run_failing(&format!("token import {} --format oathcsv --realm nosuch", file.display()));
-    assert!(code == Some(1) && text.contains("there is no realm 'nosuch'"), "{text}");
+    assert!(code == Some(1) && text.contains("unknown realm 'nosuch'"), "{text}");
     assert!(!text.contains("retrying"), "{text}");
     fixture.run_ok(&format!("token import {} --format oathcsv", file.display()), "");
     let (code, text) = fixture.run_failing("token set-realms M00 nosuch");
-    assert!(code == Some(1) && text.contains("there is no realm nosuch"), "{text}");
+    assert!(code == Some(1) && text.contains("realm nosuch not found"), "{text}");
 
     let active = |state: bool| {
         let rows = fixture.json("token list");
@@ -172,7 +172,7 @@ fn list_next_otps(fixture: &Fixture) {
     assert!(fixture.is_accepted("L1", "755224"), "listing must not consume the OTP");
 }
 
-/// Returns the command lines for `ykman`.
+/// Tests YubiKey programming and returns the generated `ykman` command lines.
 fn program_yubikeys(fixture: &Fixture, first_otp: fn(&[u8]) -> String) -> Vec<String> {
     let body = format!(
         "echo \"$@\" >> calls\nif [ \"$1\" = list ]; then echo 1382015; exit; fi\ncat > typed\n\

@@ -1,4 +1,4 @@
-//! `tessera key rotate` end to end, while users log in.
+//! End-to-end tests of `tessera key rotate` with concurrent logins.
 
 use std::fs;
 use std::sync::Arc;
@@ -123,7 +123,7 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     wait_until("two nodes have read the new key", || nodes_with_key(&env, 2) == 2);
     let message = env.run_failing(&["key", "rotate", "--to", "2"]);
     assert!(
-        message.contains("missing on node 3") || message.contains("this node does not hold key 2"),
+        message.contains("missing on node 3") || message.contains("this node does not have key 2"),
         "{message}"
     );
     assert_eq!(env.json(&["key", "status"])["current"], 1, "nothing may have changed");

@@ -1,4 +1,4 @@
-//! Logins while all external services are down: users who do not depend on them are unaffected.
+//! Checks that an outage of all external services does not affect the logins of users who do not depend on them.
 
 use std::io::ErrorKind;
 use std::net::{TcpListener, UdpSocket};

@@ -1,4 +1,4 @@
-//! Partial results: the administrator may not see everything, or the resolvers cannot be searched.
+//! Tests commands whose results are incomplete because of missing permissions or a failed resolver search.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -86,10 +86,10 @@ fn reports_failed_owner_search(env: &DevCluster, home: &Path) {
     };
     let (code, listing, messages) = run_cli(&["token", "list", "--filter", "spare"]);
     assert_eq!((code, listing.lines().count()), (Some(0), 4), "{listing}{messages}");
-    assert!(messages.starts_with("Owner logins were not searched: "), "{messages}");
+    assert!(messages.starts_with("Failed to search token owners: "), "{messages}");
     let (code, _, messages) = run_cli(&["token", "disable", "--filter", "spare", "--yes"]);
     assert_eq!(code, Some(3), "{messages}");
-    let expected = "tessera: nothing was changed: failed to search owner logins for 'spare': ";
+    let expected = "tessera: nothing was changed: failed to search token owners for 'spare': ";
     assert!(messages.starts_with(expected), "{messages}");
     assert!(!env.run_ok(&["token", "list"]).contains(" no "), "a token was disabled");
 }

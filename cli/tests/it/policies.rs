@@ -1,5 +1,5 @@
-//! Policies end to end on a cluster of three real nodes: each policy is set on one node, and the login happens on another.
-//! `core/tests/it/policies` has the individual cases.
+//! End-to-end policy tests on a three-node cluster. Each policy is set on one node and tested with a login on another.
+//! See `core/tests/it/policies` for detailed tests of each policy.
 
 use serde_json::{Value, json};
 use tessera_client::{Client, Method, passwd_resolver_spec};
@@ -174,7 +174,7 @@ async fn challenge_response(env: &mut Fixture) {
     assert_eq!(reply["detail"]["linotp_tokentype"], "HMAC");
     let id = reply["detail"]["transactionid"].as_str().unwrap().to_owned();
     assert_eq!(env.fail_count("H1").await, 0);
-    // The challenge is answered on another node, and the next one on a third.
+    // Answer the challenge on a second node, then try to reuse it on the third.
     env.policy_node += 1;
     env.check_with("hans", "000000", &[("transactionid", &id)], false).await;
     answer_by_state(env, &id).await;

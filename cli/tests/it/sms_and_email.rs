@@ -108,7 +108,7 @@ async fn sms_policies_apply_across_nodes() {
     env.cluster.stop();
 }
 
-/// Provider, address, subject and text come from a policy set on another node; a real mail server receives the message.
+/// Sends an email to a real mail server, using the provider, address, subject and text from a policy set elsewhere.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs aiosmtpd"]
 async fn email_policies_apply_across_nodes() {
@@ -158,7 +158,7 @@ fn add_providers_via_cli(cluster: &DevCluster, port: u16) {
     };
     let (dead, mail) = (add("dead", &closed_port.address), add("mail", &server));
     let problem = cluster.run_failing(&dead.iter().map(String::as_str).collect::<Vec<_>>());
-    assert!(problem.contains("test of provider dead failed") && problem.contains("refused"), "{problem}");
+    assert!(problem.contains("test failed for provider dead") && problem.contains("refused"), "{problem}");
     let messages = cluster.run_ok(&mail.iter().map(String::as_str).collect::<Vec<_>>());
     assert_eq!(messages, "provider mail set\nprovider mail is reachable\n");
 
@@ -175,7 +175,7 @@ fn add_providers_via_cli(cluster: &DevCluster, port: u16) {
         providers.as_array().unwrap().iter().map(|one| (&one["name"], &one["default"])).collect();
     assert_eq!(default, [(&json!("dead"), &json!(false)), (&json!("mail"), &json!(true))]);
     cluster.run_ok(&["provider", "set-default", "dead"]);
-    assert!(cluster.run_failing(&["provider", "test", "nosuch"]).contains("there is no provider nosuch"));
+    assert!(cluster.run_failing(&["provider", "test", "nosuch"]).contains("provider nosuch not found"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// How long a test waits for a condition or a reply. It only guards against hanging.
 pub(crate) const WAIT_LIMIT: Duration = Duration::from_secs(120);
-/// The request timeout for commands, equal to [`WAIT_LIMIT`].
+/// The request timeout for commands, equal to [`WAIT_TIMEOUT`].
 pub(crate) const TIMEOUT: &str = "--timeout=120";
 
 /// Builds a `tessera` command, isolated from the developer's environment.

@@ -119,13 +119,13 @@ fn finds_owners_across_realms(operator: &Operator<'_>) {
 }
 
 fn gets_empty_lists_for_missing_objects(operator: &Operator<'_>) {
-    let (realm, resolver) = ("there is no realm new\n", "there is no resolver new\n");
+    let (realm, resolver) = ("realm new not found\n", "resolver new not found\n");
     for (arguments, result, note) in [
         (&["token", "list", "--realm", "new", "--json"][..], "[]\n", realm),
         (&["user", "list", "--realm", "new", "--json"], "[]\n", realm),
         (&["user", "list", "--resolver", "new", "--json"], "[]\n", resolver),
         (&["policy", "list", "--realm", "new", "--json"], "[]\n", realm),
-        (&["token", "challenges", "new", "--json"], "[]\n", "there is no token new\n"),
+        (&["token", "challenges", "new", "--json"], "[]\n", "token new not found\n"),
         (&["user", "list", "--realm", "new"], "LOGIN  ID  NAME  EMAIL  RESOLVER\n", realm),
     ] {
         let (code, output, messages) = operator.run_script(arguments);
@@ -141,7 +141,7 @@ fn gets_empty_lists_for_missing_objects(operator: &Operator<'_>) {
 
 fn gets_errors_for_missing_objects(operator: &Operator<'_>) {
     let (code, output) = operator.run_on_terminal(&["token", "list", "--realm", "new"], "");
-    assert_eq!((code, output.as_str()), (Some(1), "tessera: there is no realm new\r\n"));
+    assert_eq!((code, output.as_str()), (Some(1), "tessera: realm new not found\r\n"));
     let (_, output) = operator.run_on_terminal(&["token", "list", "--owner", "nobody"], "");
     assert!(output.contains("user nobody was not found"), "{output}");
 }

@@ -44,7 +44,7 @@ const YUBIKEY: [&str; 8] = [
     "hutbgchjucnjnhlcnfijckbniegbglrt",
 ];
 const PIN: &str = "pin";
-/// `DefaultMaxFailCount`.
+/// The default value of `DefaultMaxFailCount`.
 const FAILURES_MAX: usize = 10;
 
 /// An OTP from a device, and the challenge that must be requested first, if any.

@@ -1,4 +1,4 @@
-//! Tokens whose OTPs are checked by other servers, on three real nodes: a second cluster for `remote`, FreeRADIUS for `radius`.
+//! Tests tokens that an upstream server validates: a second cluster for `remote`, and FreeRADIUS for `radius`.
 
 use serde_json::{Value, json};
 use tessera_client::AuditQuery;

@@ -30,8 +30,8 @@ const SYSTEM_CA_BUNDLES: [&str; 3] =
 pub(crate) struct Cluster<'a> {
     options: &'a Options,
     user: &'a str,
-    /// The remote host. It is sent explicitly because the cluster sees this machine's address for every
-    /// login.
+    /// The host that the user connects from. It is sent explicitly because the cluster sees only this machine's
+    /// address.
     calling_station_id: Option<String>,
     client: Client,
     /// `None` only after `drop` has taken the runtime to shut it down.

@@ -46,7 +46,7 @@ impl PamHooks for Module {
         code
     }
 
-    /// The module has no credentials to set, but must report success: a stack fails if no module succeeds.
+    /// The module has no credentials to set, but must report success: a PAM stack fails if no module succeeds.
     fn sm_setcred(_: &mut PamHandle, _: Vec<&CStr>, _: PamFlag) -> PamResultCode {
         PamResultCode::PAM_SUCCESS
     }

@@ -39,7 +39,7 @@ pub(crate) fn run(app: &mut impl Application, options: &Options, user: &str) -> 
     if !options.use_first_pass {
         return check(app, options, &cluster, &input);
     }
-    // If this module fails, a later emergency access rule can check the whole input as a password.
+    // Store the whole input, so that an emergency access rule can check it as a password if this module fails.
     app.set_password(&input)?;
     let mut outcome = Err(Failure::rejected("the password is shorter than an OTP"));
     for &length in &options.otp_lengths {

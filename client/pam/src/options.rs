@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::Failure;
 
-/// The default timeout. It is long enough to cover a leader election or a node's wait for a quorum.
+/// The default timeout. It leaves enough time for a leader election, or for a node to wait for a quorum.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const TIMEOUT_SECONDS: RangeInclusive<u8> = 1..=120;
 const OTP_LENGTH: usize = 6;

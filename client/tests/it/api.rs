@@ -158,7 +158,7 @@ async fn realms_are_read_and_the_default_is_found() {
     assert_eq!(found.iter().map(|realm| realm.name.as_str()).collect::<Vec<_>>(), ["myrealm", "shop"]);
     assert_eq!(found[0].resolvers, [passwd_resolver_spec("pwres")]);
     assert_eq!(client.default_realm().await.unwrap().unwrap().name, "myrealm");
-    // Without a default the server answers with all realms.
+    // If there is no default realm, the server returns all realms.
     let (_server, client) = mock_server(value(r#"{"shop": {"realmname": "shop"}}"#)).await;
     assert_eq!(client.default_realm().await.unwrap(), None);
 }

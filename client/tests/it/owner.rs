@@ -1,4 +1,4 @@
-//! Listing tokens by owner: `realm` qualifies `user`, while `viewrealm` filters tokens.
+//! Listing tokens by owner: `realm` says where to look up `user`, while `viewrealm` filters the tokens.
 
 use tessera_client::{Client, ShowRequest, TokenSelector, UserRef};
 
@@ -73,7 +73,7 @@ async fn lookup_does_not_fall_back_if_the_owner_has_other_tokens() {
 
 #[tokio::test]
 async fn a_page_past_the_end_is_an_error() {
-    let refusal = || ok(&error(-311, "there is no page 3, the list has 1 pages"));
+    let refusal = || ok(&error(-311, "page 3 is out of range; the last page is 1"));
     let (_server, client) = mock_server(move |request| match request.target.contains("page=3") {
         true => refusal(),
         false => page(&["A1"]),

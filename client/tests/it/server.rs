@@ -46,7 +46,6 @@ pub(crate) enum MockResponse {
     },
     /// Close the connection without a reply.
     HangUp,
-    /// Never reply.
     NoReply,
 }
 
@@ -117,7 +116,7 @@ impl Server {
     }
 }
 
-/// Starts a server and returns it with a client.
+/// Starts a mock server and returns it along with a client that points to it.
 pub(crate) async fn with_client(
     handler: impl Fn(&RecordedRequest) -> MockResponse + Send + Sync + 'static,
 ) -> (Server, Client) {

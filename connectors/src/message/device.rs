@@ -10,7 +10,7 @@ use tokio::process::Command;
 use super::ProviderError;
 use super::settings::Settings;
 
-/// Hands the message to `gnokii`, without a shell.
+/// Sends the message by running `gnokii` directly, not through a shell.
 pub(super) async fn send_with_gnokii(
     settings: &Settings,
     to: &str,
@@ -35,7 +35,7 @@ pub(super) async fn send_with_gnokii(
     }
 }
 
-/// Writes `number:message` to a file, replacing the previous one. For tests.
+/// Writes `number:message` to a file, overwriting the previous message. Intended for testing.
 pub(super) async fn write(
     settings: &Settings,
     root_dir: &Path,

@@ -28,7 +28,7 @@ fn is_get(settings: &Settings) -> bool {
 
 /// Follows only redirects that preserve the message: a GET with the same query, or status 307 or 308.
 ///
-/// See RFC 9110, section 15.4. 303 is followed too: it points to the result for an accepted message.
+/// See RFC 9110, section 15.4. A 303 is also followed, because it means that the message was accepted.
 fn redirect_policy(by_get: bool) -> Policy {
     Policy::custom(move |attempt| {
         let same_query = attempt.previous().last().is_some_and(|url| url.query() == attempt.url().query());
@@ -91,7 +91,7 @@ enum HttpAuth {
     Digest { user: String, password: String },
 }
 
-/// Returns the URL without credentials, and the credentials from the settings or, failing that, from the URL.
+/// Returns the URL (stripped of credentials) and the credentials. Those in the settings override those in the URL.
 fn target(settings: &Settings, key: &str) -> Result<(Url, HttpAuth), ProviderError> {
     parse_target(settings, key, settings.required(key)?)
 }
@@ -155,7 +155,7 @@ async fn authenticate(
     let answer = answer
         .ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
     let mut answer =
-        HeaderValue::try_from(answer).map_err(|_| refused("the user name is not valid in an HTTP header"))?;
+        HeaderValue::try_from(answer).map_err(|_| refused("the user name cannot be sent in an HTTP header"))?;
     answer.set_sensitive(true);
     request.headers_mut().insert(AUTHORIZATION, answer);
     Ok(request)
@@ -323,7 +323,7 @@ fn value_at_path<'p>(payload: &'p mut Value, path: &str) -> Option<&'p mut Value
                 *current = Value::Array(Vec::new());
             }
             let elements = current.as_array_mut()?;
-            // An index past the end appends.
+            // An out-of-range index appends a new element.
             let index = index.min(elements.len());
             if index == elements.len() {
                 elements.push(Value::Null);
@@ -414,7 +414,7 @@ pub(super) async fn push(
     Err(last)
 }
 
-/// Checks that the push service is reachable. Any reply to an empty request counts.
+/// Checks that the push service is reachable by sending an empty request. Any reply counts as success.
 pub(super) async fn probe_push(settings: &Settings) -> Result<(), ProviderError> {
     let client = client(settings).await?;
     for url in push_urls(settings)? {

@@ -169,7 +169,7 @@ fn classify_error(error: Error) -> ProviderError {
     ProviderError::Unavailable(error.to_string())
 }
 
-/// Runs a mail transaction (RFC 5321, section 3.3). The library's version would wait for the reply to QUIT.
+/// Runs a mail transaction (RFC 5321, section 3.3). Unlike the library's version, does not wait for the reply to QUIT.
 async fn mail_transaction(
     connection: &mut AsyncSmtpConnection,
     envelope: &Envelope,

@@ -34,7 +34,6 @@ pub(super) fn new_id(sender: &Address) -> Result<String, ProviderError> {
     Ok(format!("<{}@{}>", HEXLOWER.encode(&random), sender.domain()))
 }
 
-/// Builds a plain-text e-mail.
 pub(super) fn plain_mail(
     from: &Mailbox,
     to: Mailbox,
@@ -93,7 +92,7 @@ fn encode_header(name: &str, value: &str) -> String {
         ("to", Some(mailboxes)) => headers.set(header::To::from(mailboxes)),
         ("cc", Some(mailboxes)) => headers.set(header::Cc::from(mailboxes)),
         _ => {
-            // A name that is too long for the library is not a real header.
+            // Skip names that the library rejects as too long; no real header has such a name.
             if let Ok(name) = HeaderName::new_from_ascii(name.to_owned()) {
                 headers.insert_raw(HeaderValue::new(name, value.to_owned()));
             }

@@ -73,22 +73,22 @@ impl Settings {
         self.values.get(key).filter(|value| !value.is_null())
     }
 
-    /// Returns the string for `key`, unless it is empty.
+    /// Returns the string value of `key`, or `None` if it is missing or empty.
     pub(super) fn text(&self, key: &str) -> Option<&str> {
         self.value(key)?.as_str().map(str::trim).filter(|text| !text.is_empty())
     }
 
-    /// Like [`Self::text`], with the default from the field table.
+    /// Like [`Self::text`], but falls back to the field's default value.
     pub(super) fn text_or_default(&self, key: &str) -> &str {
         self.text(key).unwrap_or_else(|| default(self.fields, key))
     }
 
-    /// Like [`Self::port`], with the default from the field table.
+    /// Like [`Self::port`], but falls back to the field's default value.
     pub(super) fn port_or_default(&self, key: &str) -> u16 {
         self.port(key).or_else(|| default(self.fields, key).parse().ok()).unwrap_or_default()
     }
 
-    /// Like [`Self::text`], for a required key.
+    /// Like [`Self::text`], but fails if the value is missing.
     pub(super) fn required(&self, key: &str) -> Result<&str, ProviderError> {
         self.text(key).ok_or_else(|| ProviderError::Refused(format!("setting {key} is missing")))
     }
@@ -144,7 +144,6 @@ fn default(fields: &'static [Field], key: &str) -> &'static str {
 
 /// The server certificates that a provider accepts.
 pub(super) enum TrustSetting {
-    /// Use the system trust store.
     System,
     /// Trust only these CA certificates (PEM).
     Only(String),
@@ -162,8 +161,8 @@ impl TrustSetting {
 }
 
 impl Settings {
-    /// Reads `SERVER_CERTIFICATE`: a boolean, a file or directory on the node, or inline certificates, which are the
-    /// same on all nodes.
+    /// Reads `SERVER_CERTIFICATE`, which is a boolean, the path of a file or directory on this node, or inline
+    /// certificates. Unlike files, inline certificates are the same on every node.
     pub(super) async fn trust_setting(&self) -> Result<TrustSetting, ProviderError> {
         let value = match self.value("SERVER_CERTIFICATE").or_else(|| self.value("server_certificate")) {
             None | Some(Value::Bool(true)) => return Ok(TrustSetting::System),
@@ -214,7 +213,7 @@ async fn load_pem(name: &str, value: &str) -> Result<String, ProviderError> {
 pub(super) async fn read_text(path: &Path) -> std::io::Result<String> {
     let file = tokio::fs::metadata(path).await?;
     if !file.is_file() || file.len() > FILE_MAX {
-        return Err(std::io::Error::other(format!("not a regular file of at most {FILE_MAX} bytes")));
+        return Err(std::io::Error::other(format!("not a regular file, or larger than {FILE_MAX} bytes")));
     }
     tokio::fs::read_to_string(path).await
 }

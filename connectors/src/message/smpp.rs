@@ -21,7 +21,7 @@ const TEXT_MAX: usize = 140;
 const SEGMENT_BYTES_MAX: usize = 134;
 /// `data_coding` for ISO 8859-1 (SMPP 3.4, section 5.2.19).
 const LATIN_1: u8 = 3;
-/// `data_coding` for all other text, at two bytes per character.
+/// `data_coding` for text that ISO 8859-1 cannot represent. Uses two bytes per character.
 const UCS_2: u8 = 8;
 
 /// Sends an SMS, in several parts if it is long.

@@ -19,7 +19,7 @@ pub(super) fn digit(value: u64) -> char {
     char::from(ALPHABET.get(index).copied().unwrap_or(b'.'))
 }
 
-/// Appends `value` as `count` digits, the low six bits first, as the `$…$` schemes do.
+/// Appends `value` as `count` digits, least significant first, as in the `$…$` schemes.
 pub(super) fn push_little_endian(text: &mut String, mut value: u64, count: usize) {
     for _ in 0..count {
         text.push(digit(value));
@@ -29,8 +29,8 @@ pub(super) fn push_little_endian(text: &mut String, mut value: u64, count: usize
 
 /// Appends the bytes of `digest`, rearranged as `order` specifies. Every three bytes are encoded as four digits.
 ///
-/// Each row names the bytes of one group, most significant first; a shorter row at the end gives two or three
-/// digits.
+/// Each element of `order` lists the byte indices of one group, most significant first. A shorter final group is
+/// encoded as two or three digits.
 pub(super) fn push_permuted(text: &mut String, digest: &[u8], order: &[&[usize]]) {
     for row in order {
         let group = row.iter().fold(0_u64, |group, &index| {

@@ -135,7 +135,7 @@ pub(super) fn hash_with_stored_params(stored: &str, password: &[u8]) -> Result<S
 fn push_checksum(text: &mut String, round_keys: &[u64; 16], exchange: u64, encryptions: u32) {
     let block = (0..encryptions).fold(0, |block, _| encrypt(block, round_keys, exchange));
     text.extend((0..10).map(|index| crypt64::digit(block >> (58 - 6 * index))));
-    // Four bits are left for the last digit.
+    // The last digit encodes the remaining four bits.
     text.push(crypt64::digit(block << 2));
 }
 
@@ -147,7 +147,7 @@ fn decode_digits(digits: &str) -> Option<u64> {
         .try_fold(0_u64, |number, digit| crypt64::value(digit).map(|value| (number << 6) | u64::from(value)))
 }
 
-/// Returns the bits of the upper half of the expansion that the salt swaps with the lower half.
+/// Converts the salt to a mask of the bits to swap between the two halves of the DES expansion.
 ///
 /// Bit `k` of the salt, counted from the lowest bit of its first character, selects bit `k + 1` of the expansion.
 fn salt_mask(salt: &str) -> Option<u64> {

@@ -9,7 +9,7 @@ use tessera_core::algo::pbkdf2;
 
 use super::UnusableHash;
 
-/// Longest accepted salt; directories use 4 to 16 bytes.
+/// Maximum salt length in bytes. LDAP servers use 4 to 16.
 const SALT_MAX: usize = 64;
 
 /// Splits `{SCHEME}rest`.
@@ -17,13 +17,12 @@ pub(super) fn split(stored: &str) -> Option<(&str, &str)> {
     stored.strip_prefix('{')?.split_once('}')
 }
 
-/// Returns whether the scheme is supported.
 pub(super) fn is_known(scheme: &str) -> bool {
     ["CRYPT", "SHA", "SSHA", "MD5", "SMD5", "PKCS5S2"].iter().any(|known| scheme.eq_ignore_ascii_case(known))
 }
 
-/// Compares a password with the part after the scheme. The scheme's case does not matter: RFC 2307 itself writes
-/// `{crypt}`, which this function does not handle.
+/// Verifies a password against `rest`, the part of the hash after `{SCHEME}`. Scheme names are case-insensitive, since
+/// RFC 2307 itself uses lower case. `{crypt}` is not handled here.
 pub(super) fn matches(scheme: &str, rest: &str, password: &[u8]) -> Result<bool, UnusableHash> {
     match scheme.to_ascii_uppercase().as_str() {
         "SHA" => digest_matches::<Sha1>(rest, password, false),
@@ -47,7 +46,7 @@ fn atlassian_matches(rest: &str, password: &[u8]) -> Result<bool, UnusableHash> 
     Ok(pbkdf2::with_sha1(password, salt, ROUNDS, checksum.len()).ct_eq(checksum).into())
 }
 
-/// Verifies a hash that consists of the digest of password and salt, followed by the salt.
+/// Verifies a hash of the form `digest(password + salt) + salt`.
 fn digest_matches<D: Digest>(rest: &str, password: &[u8], salted: bool) -> Result<bool, UnusableHash> {
     let text = rest.trim_end_matches('=').as_bytes();
     let bytes = BASE64_NOPAD.decode(text).or_else(|_| BASE64.decode(rest.as_bytes()));

@@ -48,7 +48,7 @@ fn first_digest(password: &[u8], salt: &[u8]) -> [u8; 16] {
     for chunk in password.chunks(alternate.len()) {
         hasher.update(alternate.get(..chunk.len()).unwrap_or_default());
     }
-    // One byte per bit of the length, lowest first: NUL for a one, the first character of the password for a zero.
+    // For each bit of the length, lowest first, add NUL if the bit is set and the password's first byte if not.
     let mut length = password.len();
     while length > 0 {
         if length & 1 == 1 {

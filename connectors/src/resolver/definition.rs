@@ -51,7 +51,7 @@ impl<'a> Definition<'a> {
         Self { name, stored: &resolver.definition, keyring, attributes: &resolver.attributes }
     }
 
-    /// Attributes that policies use.
+    /// Returns the user attributes that policies refer to.
     pub(super) const fn attributes(&self) -> &'a [Box<str>] {
         self.attributes
     }
@@ -65,7 +65,6 @@ impl<'a> Definition<'a> {
         self.name
     }
 
-    /// Returns the parameter's default from the field table.
     fn default(&self, parameter: &str) -> &'static str {
         fields::by_key(fields::resolver::fields(self.stored.kind), parameter).map_or("", Field::default_value)
     }

@@ -24,8 +24,8 @@ pub(super) fn io_cause(error: &io::Error) -> FailureCause {
         }
         ErrorKind::NotFound => FailureCause::FileNotFound,
         ErrorKind::PermissionDenied => FailureCause::PermissionDenied,
-        // The standard library reports a failed name lookup without an OS code and with a kind that stable Rust cannot
-        // name.
+        // A failed DNS lookup has no OS error code, and its `ErrorKind` variant is unstable, so match on the variant's
+        // `Debug` output.
         kind if error.raw_os_error().is_none() && format!("{kind:?}") == "Uncategorized" => {
             FailureCause::UnknownHost
         }

@@ -1,4 +1,4 @@
-//! Hedged requests: tries additional servers without cancelling slow ones, whose late responses are still used.
+//! Hedged requests: if a server is slow, the next one is tried in parallel, and the first success wins.
 
 use std::time::Duration;
 

@@ -42,7 +42,6 @@ const GROUPS_MAX: usize = 5000;
 const PAGE_MAX: i32 = 1000;
 /// Requests no attributes (RFC 4511, 4.5.1.8).
 const NO_ATTRIBUTE: &str = "1.1";
-/// Matches every entry.
 const ANY_ENTRY: &str = "(objectClass=*)";
 
 /// Attributes that record the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
@@ -68,7 +67,7 @@ impl LdapResolver {
         backoff: Arc<Backoff>,
     ) -> Result<Self, ResolverError> {
         let config = LdapConfig::read(definition).map_err(|error| definition.misconfigured(error))?;
-        // Loading the system trust store reads many files.
+        // Run on a blocking thread, because loading the system trust store reads many files.
         let preparing = tokio::task::spawn_blocking(move || Servers::new(config, backoff));
         let problem = match preparing.await {
             Ok(Ok(servers)) => {
@@ -166,7 +165,7 @@ impl LdapResolver {
                     tracing::warn!(
                         resolver.name = %config.name,
                         attribute = name,
-                        "the UIDTYPE attribute has several values; the first one identifies the user, whose tokens \
+                        "the UIDTYPE attribute has several values; only the first is used, so the user's tokens \
                          will not be found if the directory changes the order"
                     );
                 }
@@ -174,7 +173,7 @@ impl LdapResolver {
             }
         };
         let uid = uid.filter(|uid| !uid.is_empty()).ok_or(DirectoryError::InvalidResponse(
-            "an entry that lacks the ID attribute (UIDTYPE), or whose ID the service account cannot read",
+            "an entry whose ID attribute (UIDTYPE) is missing or not readable by the service account",
         ))?;
         let login = entry.sorted_values(&config.login_attribute).into_iter().next().unwrap_or_default();
         let (mut attributes, mut value_lists) = (BTreeMap::new(), BTreeMap::new());
@@ -233,7 +232,7 @@ impl LdapResolver {
         Ok(user)
     }
 
-    /// Returns a user's groups, including nested ones. Requires Active Directory; an entry lists only direct groups.
+    /// Looks up a user's groups, including nested ones, which the user's entry does not list. Active Directory only.
     async fn groups_of(&self, dn: &str, deadline: Instant) -> Result<Vec<String>, DirectoryError> {
         let base = domain_of(dn).unwrap_or(&self.config().base);
         let query = self.query(base, Scope::Subtree, filter::nested_membership_filter("member", dn));
@@ -300,7 +299,7 @@ impl LdapResolver {
         let filter = config.filters.for_list(&filter::conditions(terms, &config.attributes));
         let query = self.query(&config.base, Scope::Subtree, filter);
         let query = Query { timeout: config.response_timeout, attributes: config.base_attributes(), ..query };
-        // A quarter of the limit, as in LinOTP.
+        // The page size is a quarter of the size limit, as in LinOTP.
         let page = if config.size_limit == 0 { PAGE_MAX } else { (config.size_limit / 4).clamp(1, PAGE_MAX) };
         let mut connection = self.servers.connect().await?;
         let found = search::all(&mut connection.ldap, &query, page).await?;

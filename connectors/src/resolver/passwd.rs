@@ -3,7 +3,7 @@
 //! The file is parsed once and kept in a hash table. At most once per [`FILE_CHECK_INTERVAL`], one caller checks the
 //! file's metadata (inode, size, timestamps) and reloads the file if it has changed. Other callers keep using the old
 //! data in the meantime, so a change can take the interval plus the load time to appear. If the file becomes unusable,
-//! so does the resolver, because cached users may have been removed.
+//! lookups fail rather than use the old data, which may include users who have since been removed.
 
 mod file;
 mod search_pattern;
@@ -34,7 +34,6 @@ const INTERVAL_MS: u64 = 250;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PasswdConfig {
-    /// Name of the resolver, for messages.
     pub name: String,
     /// The `fileName` parameter, which may contain `%(here)s`. Relative paths are resolved against `root_dir`.
     pub file_name: String,
@@ -201,10 +200,10 @@ impl UserIdResolver for PasswdResolver {
             let rows = u64::try_from(table.user_count()).unwrap_or(u64::MAX);
             let mut problems = Vec::new();
             if let SkippedLines { count, first: Some((line, reason)) } = table.skipped() {
-                problems.push(format!("invalid lines: {count}, the first is line {line} ({reason})"));
+                problems.push(format!("invalid lines: {count}, starting at line {line} ({reason})"));
             }
             if table.ambiguous_logins() > 0 {
-                problems.push(format!("ambiguous logins, which match no user: {}", table.ambiguous_logins()));
+                problems.push(format!("duplicate logins (these cannot log in): {}", table.ambiguous_logins()));
             }
             Ok(if problems.is_empty() {
                 ResolverTest::Rows(rows)

@@ -88,7 +88,6 @@ impl SqlResolver {
         Ok(rows.into_iter().filter_map(|row| table.user(row)).find(|user| user.user_id == *uid))
     }
 
-    /// Returns the user's password hash, if any.
     async fn password_hash(&self, uid: &UserId) -> Result<Option<String>, DatabaseError> {
         let (_, rows) = self.database.look_up(|table| table.select_password(uid)).await?;
         let hash = |row: Row| {
@@ -119,7 +118,7 @@ impl SqlResolver {
         Ok(verdict)
     }
 
-    /// Searches for users. `Limit` applies only to searches, because a full listing must be complete.
+    /// Searches for users. The `Limit` parameter is ignored for unfiltered listings, which must be complete.
     async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
         let limit = match usize::try_from(self.database.config.limit) {
             Ok(limit) if limit > 0 && !terms.is_empty() => limit.min(LIST_ROWS_MAX),

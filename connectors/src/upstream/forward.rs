@@ -62,13 +62,12 @@ impl ForwardServers {
         spawn_with_timeout(query, max_wait).await.unwrap_or(Err(ForwardError::NoResponse))
     }
 
-    /// Returns the number of servers that are down.
     pub(crate) fn down_count(&self, now: std::time::Instant) -> usize {
         self.0.health.down_count(now)
     }
 }
 
-/// Lazily created HTTP clients, and server health.
+/// Holds the HTTP clients, which are created lazily, and tracks server health.
 #[derive(Debug, Default)]
 struct Servers {
     radius: RadiusState,

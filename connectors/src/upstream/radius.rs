@@ -26,7 +26,7 @@ use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_
 const RETRY_INTERVAL: Duration = UNRESPONSIVE_AFTER;
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 8;
-/// Limit on servers that are remembered as having sent a Message-Authenticator.
+/// Maximum number of entries in `SigningServers`.
 const SIGNING_SERVERS_MAX: usize = 10_000;
 
 /// State learned about RADIUS servers since this node started.
@@ -121,8 +121,8 @@ async fn authenticate_at(
     Ok(if policy.has_refused.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::NoResponse })
 }
 
-/// Retransmits the request to one address until the deadline. Gives up at once if the port is closed, unless this is
-/// the only address, whose server may still be starting.
+/// Sends the request to one address, retransmitting until the deadline. A closed port fails immediately, unless there
+/// is no other address, in which case it keeps trying because the server may still be starting.
 async fn exchange(
     address: SocketAddr,
     packet: &[u8],

@@ -1,8 +1,8 @@
 //! Yubico validation servers (validation protocol 2.0).
 //!
-//! A server records an OTP and its nonce before it replies. A repeated request to it, or to a server synchronised with
-//! it, only gets `REPLAYED_REQUEST`. So each server is queried once, and a slow request keeps running while the next
-//! server is tried.
+//! A server records the OTP and nonce before replying, so repeating the request to that server or one of its peers just
+//! returns `REPLAYED_REQUEST`. Each server is therefore queried only once, and a slow request keeps running while the
+//! next server is tried.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -22,7 +22,7 @@ const HEDGE_DELAY: Duration = Duration::from_millis(1500);
 const REPLY_MAX: usize = 8 * 1024;
 /// Nonce length before hex encoding. Old servers accept at most 32 characters.
 const NONCE_BYTES: usize = 16;
-/// The longest defined status has 21 characters.
+/// Maximum length of a status. The longest one in the protocol has 21 characters.
 const STATUS_MAX: usize = 40;
 
 /// A request's parameters and the server's reply.
@@ -57,7 +57,7 @@ pub(crate) enum YubicoError {
     NoResponse,
 }
 
-/// The lazily created HTTP client, and server health.
+/// Holds the HTTP client, which is created lazily, and tracks server health.
 #[derive(Debug, Default)]
 pub(crate) struct YubicoServers {
     client: Mutex<Option<reqwest::Client>>,
@@ -106,12 +106,11 @@ impl YubicoServers {
         spawn_with_timeout(request_future, max_wait).await.unwrap_or(Err(YubicoError::NoResponse))
     }
 
-    /// Returns the number of servers that are down.
     pub(crate) fn down_count(&self, now: std::time::Instant) -> usize {
         self.health.down_count(now)
     }
 
-    /// Uses the proxy from the node's environment, if any: Yubico's own servers are on the internet.
+    /// Returns the HTTP client. It honours the proxy environment variables, since Yubico's servers are on the internet.
     fn client(&self) -> Result<reqwest::Client, YubicoError> {
         let mut cached = self.client.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(client) = &*cached {
@@ -143,7 +142,6 @@ fn request_error(server: &str, error: &reqwest::Error) -> YubicoError {
     YubicoError::NoResponse
 }
 
-/// Returns the error for an inconclusive reply.
 fn inconclusive_error(server: &str, body: &str) -> YubicoError {
     let status =
         body.lines().find_map(|line| line.trim().strip_prefix("status=")).unwrap_or("without a status");

@@ -9,7 +9,7 @@ use tokio::time::{advance, pause};
 
 use super::support::HANG_GUARD;
 
-/// How far a running clock moves in one step. Every task can run between two steps.
+/// How far the clock advances per step. All tasks get a chance to run between steps.
 const STEP: Duration = Duration::from_millis(10);
 /// Minimum real time per step of [`Clock::run`]. Longer than a step, so that the system clock is always ahead.
 const SLOW: Duration = Duration::from_millis(12);
@@ -18,8 +18,8 @@ const FAST: Duration = Duration::from_millis(1);
 
 /// Stops tokio's clock. Requires a single-threaded runtime.
 ///
-/// A paused clock alone jumps to the next timeout whenever all tasks wait for sockets. It does not jump while a
-/// blocking task runs, so this type keeps one running.
+/// Pausing is not enough: tokio auto-advances a paused clock whenever all tasks are waiting on sockets. A running
+/// blocking task prevents that, so this type keeps one alive.
 pub(crate) struct Clock(Sender<()>);
 
 impl Clock {
@@ -36,7 +36,7 @@ impl Clock {
         self.run_while(|| true, work)
     }
 
-    /// Like [`Self::run`], but pauses the clock whenever `runs` returns false.
+    /// Like [`Self::run`], but pauses the clock whenever `condition` returns false.
     pub(crate) fn run_while<F: Future>(
         &self,
         runs: impl Fn() -> bool,
@@ -50,7 +50,7 @@ impl Clock {
         self.skip_while(|| true, work)
     }
 
-    /// Like [`Self::skip`], but pauses the clock whenever `runs` returns false, giving external servers time to respond.
+    /// Like [`Self::skip`], but pauses the clock while `condition` is false, giving external servers time to respond.
     pub(crate) fn skip_while<F: Future>(
         &self,
         runs: impl Fn() -> bool,

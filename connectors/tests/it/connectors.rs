@@ -43,7 +43,7 @@ async fn questions_about_users_are_answered_by_the_resolver() {
     let files = resolver(ResolverKind::Passwd, Some("%(here)s/users"));
     assert_eq!(user_id(&connectors, &files, "alice").await.as_deref(), Some("7"));
     assert_eq!(user_id(&connectors, &files, "bob").await, None);
-    // The first digits that `sha256sum` prints for the file.
+    // The fingerprint is the start of the file's `sha256sum`.
     assert_eq!(connectors.status().files, [("files".to_owned(), 0xb453_e9d7_4066)]);
 
     for (password, expected) in [("password", true), ("passwort", false), ("", false)] {

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The RADIUS shared secret.
 pub(crate) const SECRET: &str = "geheim$1#x";
 /// The password of user `hans`.
 pub(crate) const PASSWORD: &str = "correct horse battery staple!";
@@ -127,7 +126,7 @@ impl FreeRadius {
     }
 }
 
-/// Returns true if the UDP port is bound. Does not try to bind it, which could take it from the server.
+/// Returns true if the UDP port is in use. Avoids a trial bind, which could steal the port from the server.
 fn is_taken(port: u16) -> bool {
     let sockets = std::fs::read_to_string("/proc/net/udp").unwrap();
     let end = format!(":{port:04X}");

@@ -23,7 +23,7 @@ struct Counts {
     newest: AtomicUsize,
     /// The sequence number of the newest connection on which a packet was dropped.
     newest_with_loss: AtomicUsize,
-    /// Packets that are being delayed.
+    /// Number of packets currently being delayed.
     delayed: AtomicUsize,
 }
 
@@ -31,7 +31,7 @@ struct Counts {
 #[derive(Clone, Copy)]
 pub(crate) struct ResponseFaults {
     pub(crate) delay: Duration,
-    /// Number of responses let through per connection.
+    /// Number of responses to forward on each connection.
     pub(crate) count: usize,
 }
 
@@ -43,7 +43,6 @@ impl FaultyProxy {
         Self::with_faults(server, NO_FAULTS).await
     }
 
-    /// Starts a proxy that applies the given faults.
     pub(crate) async fn with_faults(server: u16, answers: ResponseFaults) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -110,7 +109,7 @@ async fn forward(
         passed += 1;
     }
     if forgotten.load(Ordering::Relaxed) != initial_generation {
-        // Do not forward the close either.
+        // Stay open, so that the peer does not see the connection close.
         std::future::pending::<()>().await;
     }
 }

@@ -166,7 +166,7 @@ fn rejecting_server(data: &str) -> u16 {
     })
 }
 
-/// Active Directory reports these accounts as a wrong password. Single-threaded, because log capture is per thread.
+/// AD returns `invalidCredentials` for account problems too. Single-threaded, because logs are captured per thread.
 #[tokio::test]
 async fn logs_account_problems_but_not_wrong_passwords() {
     let _clock = Clock::stop();
@@ -190,7 +190,7 @@ async fn logs_account_problems_but_not_wrong_passwords() {
     assert!(log.lines("geheim").is_empty());
 }
 
-/// A directory counts each wrong password and locks the account after a few.
+/// Directories lock an account after a few wrong passwords, so one typo must not count twice.
 #[tokio::test]
 async fn password_is_never_sent_to_a_second_server() {
     let clock = Clock::stop();
@@ -253,7 +253,7 @@ async fn lists_are_paged_and_tests_respect_the_size_limit() {
     };
     assert_eq!((uids.len(), size_limit_exceeded), (500, true));
     assert!(uids.contains(&"uid=alice,dc=example".to_owned()));
-    // A filter that matches all users fetches only two of them, and the login is ambiguous.
+    // If the filter matches all users, only two are fetched, and the login is reported as ambiguous.
     let too_broad = ldap_resolver(&uri(slapd.port), &[("LDAPFILTER", "(|(uid=%s)(objectClass=*))")]);
     assert_eq!(too_broad.by_login("x").await.unwrap_err(), "2 users");
 }
@@ -270,7 +270,7 @@ async fn errors_give_the_cause_without_the_password() {
         (&here, &[("LDAPBASE", "dc=other")], "noSuchObject"),
         (&unreachable, &[], "refused"),
         (&here, &[("LDAPURI", "http://x")], "'http://x' is not an LDAP URI"),
-        (&here, &[("LDAPFILTER", "(uid=%s")], "is not an LDAP filter"),
+        (&here, &[("LDAPFILTER", "(uid=%s")], "is not a valid LDAP filter"),
         (&here, &[("LDAPFILTER", "(uid=x)")], "the login placeholder %s is missing"),
         (&here, &[("USERINFO", "{uid}")], "a JSON object such as"),
         (&here, &[("BINDPW", "")], "requires BINDPW"),
@@ -302,7 +302,7 @@ const ENTRY: &[u8] = b"\x30\x2e\x02\x01\x02\x64\x29\x04\x05uid=a\x30\x20\x30\x0a
 /// `SearchResultDone`.
 const DONE: &[u8] = b"\x30\x0c\x02\x01\x02\x65\x07\x0a\x01\x00\x04\x00\x04\x00";
 
-/// Starts a server that accepts the service account and answers the first search with these bytes, repeated.
+/// Starts a server that accepts the service account's bind and replies to the first search by repeating `answer`.
 fn scripted_server(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
     mock_server(move |mut stream| {
         let mut request = [0; 4096];

@@ -15,7 +15,7 @@ async fn active_directory_users_include_account_status() {
     let directory = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", "objectGUID")]);
     let other = ldap_resolver(&uri(slapd.port), &[]);
     assert_eq!(directory.by_login("alice").await.unwrap().unwrap().account, AccountStatus::ENABLED);
-    // 2020-01-01T00:00:00Z, in both units.
+    // 2020-01-01T00:00:00Z, as a Windows `FILETIME` and as Unix time.
     let (filetime, end) = ("132223104000000000", UnixMillis::from_seconds(1_577_836_800));
     for (flags, expires, is_disabled, expires_at) in [
         ("514", "9223372036854775807", true, None),

@@ -144,7 +144,7 @@ async fn groups_are_read_only_if_a_policy_uses_them() {
     assert_eq!(values(&mapped, "groups"), groups);
 }
 
-/// Tag, length and content (X.690, 8.1), up to 64 KiB.
+/// Encodes a BER tag-length-value (X.690, 8.1) of up to 64 KiB.
 fn tlv(tag: u8, content: &[u8]) -> Vec<u8> {
     let [high, low] = u16::try_from(content.len()).unwrap().to_be_bytes();
     [&[tag, 0x82, high, low], content].concat()
@@ -180,8 +180,8 @@ const BIND: u8 = 0x60;
 const SEARCH: u8 = 0x63;
 const IN_CHAIN_OID: &[u8] = b"1.2.840.113556.1.4.1941";
 
-/// Mocks Active Directory: Bob is in `Sales` directly, and in `All` through `Sales`. Records the searches for
-/// groups, and answers them only if `supports_groups`.
+/// Starts a mock Active Directory in which Bob is a member of `Sales`, which is a member of `All`. It records group
+/// searches, and answers them only if `supports_groups` is set.
 fn active_directory(supports_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();

@@ -8,7 +8,7 @@ use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::{DefaultGuard, set_default};
 use tracing::{Event, Level, Metadata, Subscriber};
 
-/// Records one line with all fields for each event at info level or above.
+/// Records each event at info level or above as a single line that includes all its fields.
 #[derive(Default)]
 pub(crate) struct Log(Mutex<Vec<String>>);
 

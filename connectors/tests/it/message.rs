@@ -135,7 +135,7 @@ async fn gateway_reply_is_final() {
     }
 }
 
-/// Usually a redirect from `http` to `https`. A 301 turns the POST into a GET without the message (RFC 9110 section
+/// A 301, typically from `http` to `https`, turns the POST into a GET and so drops the message (RFC 9110 section
 /// 15.4.2).
 #[tokio::test]
 async fn redirect_that_drops_the_message_is_an_error() {
@@ -173,7 +173,7 @@ async fn redirect_that_drops_the_message_is_an_error() {
     }
 }
 
-/// The gateway accepts the connection but never responds. A duplicate SMS is better than none.
+/// The gateway accepts the connection but never responds. Failing over risks a duplicate SMS, but that beats none.
 #[tokio::test]
 async fn unresponsive_gateway_is_skipped_in_time() {
     let clock = Clock::stop();

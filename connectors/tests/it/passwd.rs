@@ -127,7 +127,7 @@ async fn searches_follow_the_matching_rules() {
         (&[("description", "*Star*")], "dave"),
         (&[("surname", "*"), ("username", "a*")], "alice"),
         (&[("SurName", "nobody")], ""),
-        // Unknown fields do not restrict the search, nor does the password.
+        // Search terms for unknown fields or for the password are ignored.
         (&[("_", "1734"), ("username", "a*")], "alice"),
         (&[("cryptpass", "x"), ("username", "a*")], "alice"),
         (&[("username", "*a*"), ("userid", ">1002")], "dave frank"),
@@ -149,7 +149,7 @@ async fn last_line_wins_and_shared_login_is_ambiguous() {
     let ResolverTest::RowsWithWarning { rows: 3, problem } = resolver.test().await.unwrap() else {
         panic!("expected a partial result")
     };
-    assert!(problem.ends_with("which match no user: 1"), "{problem}");
+    assert!(problem.ends_with("(these cannot log in): 1"), "{problem}");
     assert_eq!(uid_of(&resolver, "b").await.as_deref(), Some("2"));
     let two = resolver.find_by_uid(&UserId::from("2")).await.unwrap().unwrap();
     assert_eq!((two.login.as_str(), two.attributes["description"].as_str()), ("c", "other login"));
@@ -163,7 +163,7 @@ async fn invalid_lines_are_skipped() {
     let ResolverTest::RowsWithWarning { rows: 1, problem } = resolver.test().await.unwrap() else {
         panic!("the invalid lines were not reported");
     };
-    assert_eq!(problem, "invalid lines: 4, the first is line 1 (fewer than five fields)");
+    assert_eq!(problem, "invalid lines: 4, starting at line 1 (fewer than five fields)");
     assert_eq!(uid_of(&resolver, "good").await.as_deref(), Some("4"));
 }
 

@@ -1,4 +1,4 @@
-//! Users in PostgreSQL behind `PgBouncer`.
+//! Tests the SQL resolver against PostgreSQL behind `PgBouncer`.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -53,7 +53,7 @@ async fn users_are_found_through_pgbouncer() {
     let _clock = Clock::stop();
     let server = SqlServer::start(DatabaseKind::Postgres);
     server.run(USERS);
-    // In session mode each client keeps its connection, and one node already uses both.
+    // Session mode pins a server connection to each client, so a single node uses up both connections.
     for (mode, nodes) in [("session", 1), ("transaction", 3)] {
         let pool = PgBouncer::start(&server, mode);
         let nodes: Vec<_> = (0..nodes).map(|_| sql_resolver("postgresql", pool.port, &[])).collect();

@@ -1,4 +1,4 @@
-//! RADIUS servers that respond late or never. These are mocks, because `FreeRADIUS` cannot be made to do that.
+//! Tests with slow or unresponsive RADIUS servers. Uses mocks, because `FreeRADIUS` cannot simulate this.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -54,7 +54,7 @@ async fn wait_for_timeouts<T>(clock: &Clock, requests: impl Future<Output = T>) 
     clock.skip(requests).await
 }
 
-/// The servers share a backend, in which the first server has consumed the OTP.
+/// The servers share a backend, so the second rejects the OTP that the first has already consumed.
 #[tokio::test]
 async fn late_accept_overrides_early_reject() {
     let clock = Clock::stop();

@@ -79,7 +79,7 @@ pub(crate) fn parameters(uris: &str, changes: &[(&str, &str)]) -> BTreeMap<Strin
     parameters
 }
 
-/// Referrals to another server. Active Directory has one for each of its domains and partitions.
+/// Number of referrals to another server. Active Directory returns one for each domain and partition.
 const REFERRALS: usize = 20;
 
 /// Builds the LDIF: alice and bob (password `<uid>-password`), the referrals, and `users` additional users.
@@ -115,7 +115,6 @@ fn build_ldif(users: usize, referral: u16) -> String {
     ldif
 }
 
-/// Returns whether this machine has IPv6.
 pub(crate) fn has_ipv6() -> bool {
     TcpListener::bind("[::1]:0").is_ok()
 }

@@ -70,7 +70,7 @@ async fn smsc_accepts_short_and_long_messages() {
     let message = smsc.message();
     assert_eq!((&message["text"], &message["data_coding"]), (&json!(others), &json!(8)));
 
-    // 3GPP TS 23.040: 140 bytes, or 134 after a header. No character is split.
+    // An SMS holds 140 bytes, or 134 with a segment header (3GPP TS 23.040). Characters must not be split.
     let (latin, others) = ("x".repeat(155), format!("{}😀{}", "я".repeat(60), "я".repeat(20)));
     for (text, lengths) in [(latin, [6 + 134, 6 + 27]), (others, [6 + 132, 6 + 44])] {
         assert_eq!(send(&config, "1", &format!("<otp>{text}")).await, Ok(()));

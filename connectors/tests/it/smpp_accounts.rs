@@ -63,7 +63,7 @@ impl MockSmsc {
         loop {
             let (name, number) = read(&mut stream).await?;
             if name == SUBMIT_SM && !has_receipt {
-                // The client must acknowledge the delivery receipt before it is served again.
+                // Wait for the client to acknowledge the delivery receipt before continuing.
                 assert_eq!(read(&mut stream).await?, (DELIVER_SM | RESPONSE, 1));
                 has_receipt = true;
             }

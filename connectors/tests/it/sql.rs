@@ -154,7 +154,7 @@ async fn check_searches(resolver: &TestResolver, name: &str) {
         (&[("userid", "< 3")], &["alice", "bob"]),
         (&[("userid", ">0 OR 1=1")], &[]),
         (&[("searchTerm", "*ob*")], &["bob"]),
-        // Searches cannot probe hashes, either by field name or through `searchTerm`.
+        // Password hashes must not be searchable, either by field name or through `searchTerm`.
         (&[("searchTerm", "$6$*")], &[]),
         (&[("password", "$6$*")], all_users),
         (&[("username", "x' OR '1'='1")], &[]),
@@ -263,7 +263,7 @@ async fn resolves_postgresql_users() {
         (&[("Table", "userz")], "relation \"userz\" does not exist"),
         (
             &[("Map", r#"{"userid": "uid", "username": "login"}"#)],
-            "has no column uid (userid); it has id, login",
+            "has no column uid (userid); available columns: id, login",
         ),
         (&[("Where", "active")], "must be type boolean"),
         (&[("Port", &unreachable)], "refused"),
@@ -271,7 +271,7 @@ async fn resolves_postgresql_users() {
         (&[("Driver", "mssql+pyodbc")], "'mssql+pyodbc' is not supported"),
         (&[("Map", "{userid}")], "a JSON object such as"),
         (&[("Map", r#"{"userid": "id"}"#)], "no column is mapped to 'username'"),
-        (&[("Connect", "postgresql://otp:geheim@localhost/x")], "put the password in the parameter Password"),
+        (&[("Connect", "postgresql://otp:geheim@localhost/x")], "put the password in the Password parameter"),
         (&[("conParams", "sslmode=always")], "verify-ca or verify-full"),
     ];
     check_config_errors(driver, server.port, &cases).await;
@@ -427,7 +427,7 @@ async fn resolves_sqlite_users() {
         panic!("expected a partial result")
     };
     assert_eq!(rows, 7);
-    assert!(problem.contains("has no column e-mail (email); it has id, login, hash"), "{problem}");
+    assert!(problem.contains("has no column e-mail (email); available columns: id, login, hash"), "{problem}");
 }
 
 /// At most ten lookups run concurrently. Timeouts of queued lookups must not count against the server.
@@ -525,7 +525,7 @@ async fn broken_connection_does_not_downgrade_to_plaintext() {
     }
 }
 
-/// As in LinOTP, an unreachable server fails the call, but a resolver with an invalid table is still stored.
+/// As in LinOTP, saving a resolver fails if the server is unreachable, but succeeds if only the table is invalid.
 #[tokio::test]
 async fn unresponsive_server_is_blocked_and_fails_to_load() {
     let clock = Clock::stop();

@@ -16,7 +16,7 @@ use super::support::{HANG_GUARD, require};
 /// UID of `nobody`. PostgreSQL refuses to run as root, so it uses this UID when the tests run as root.
 pub(crate) const NOBODY: u32 = 65534;
 
-/// The resolvers' user name and password. The password has characters that are special in URLs.
+/// The database credentials that the resolvers use. The password contains characters that need URL escaping.
 pub(crate) const ACCOUNT: (&str, &str) = ("otp", "p@ss:wo/rd");
 pub(crate) const DATABASE: &str = "staff";
 

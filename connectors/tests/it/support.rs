@@ -43,7 +43,7 @@ pub(crate) fn resolver(kind: ResolverKind, parameters: &BTreeMap<String, String>
     ResolverRef { spec, definition: Arc::new(definition), max_age: None, attributes: Arc::default() }
 }
 
-/// A node's connectors with one resolver.
+/// A test fixture that pairs a `Connectors` instance with a single resolver.
 pub(crate) struct TestResolver {
     pub(crate) connectors: Connectors,
     pub(crate) resolver: ResolverRef,

@@ -19,8 +19,8 @@ use super::support::keyring;
 const SECRET: &[u8] = b"geheim";
 const ACCESS_ACCEPT: u8 = 2;
 
-/// Accepts every login. Replies are signed if the user name starts with `s`, and held until `release` if it ends
-/// with `w`.
+/// A mock server that accepts every login. It signs the reply if the user name starts with `s`, and delays the reply
+/// until `release` if the name ends with `w`.
 struct Server {
     address: SocketAddr,
     socket: Arc<UdpSocket>,
@@ -114,7 +114,7 @@ async fn server_that_signed_once_must_keep_signing() {
     assert_eq!(ask(&other, "eva").await, accepted(), "other servers should be unaffected");
 }
 
-/// A forged reply must be rejected even if its request was sent before the server was known to sign.
+/// Once a server is known to sign its replies, unsigned replies are rejected even for requests already in flight.
 #[tokio::test]
 async fn signature_requirement_applies_to_in_flight_requests() {
     let clock = Clock::stop();

@@ -19,7 +19,7 @@ use super::tls_server::TlsServer;
 
 const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
 
-/// Starts a server that answers one request with a status, signed with `secret`, and returns the request's first line.
+/// Starts a server that answers one request with `status`, signed with `secret`. Its task returns the request line.
 async fn server(status: &'static str) -> (String, JoinHandle<String>) {
     slow_server(status, None).await
 }
@@ -156,7 +156,7 @@ async fn errors_do_not_contain_the_otp() {
 /// Environment variables that pass the server address and expected error to child test processes.
 const CHILD_ENV: [&str; 2] = ["TESSERA_TEST_YUBICO_URL", "TESSERA_TEST_YUBICO_PROBLEM"];
 
-/// Checks the child process's count of passed tests, because it would also exit successfully if it ran no test.
+/// Checks that the child process really ran a test, since it also exits successfully if no test matches.
 #[track_caller]
 fn check_child(output: &std::process::Output) {
     let printed = String::from_utf8_lossy(&output.stdout);

@@ -1,4 +1,4 @@
-//! Fuzzes the RADIUS packet parser. No input may pass as signed, and every reply must be well-formed.
+//! Fuzzes the RADIUS packet parser. No input may pass signature verification, and every reply must be well-formed.
 
 #![no_main]
 

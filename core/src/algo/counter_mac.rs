@@ -80,7 +80,7 @@ impl<H: BlockHash<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
         mac
     }
 
-    /// Calls `visit` with each of the `count` counters starting at `first` and its MAC, in order.
+    /// Calls `visit(counter, mac)` for `count` consecutive counters, starting at `first`.
     pub(super) fn for_each(&self, first: u64, count: u64, mut visit: impl FnMut(u64, &[u8])) {
         let length = <H as Digest>::output_size();
         let mut counters = [last_block::<BLOCK>(size_of::<u64>()); LANES];
@@ -113,8 +113,8 @@ impl<H: BlockHash<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
     }
 }
 
-/// Returns the padded final block of a message that consists of one key block and `length` bytes, which are left zero
-/// (FIPS 180-4 section 5.1).
+/// Builds the padded final block (FIPS 180-4 section 5.1) for a message of `length` bytes that follows the key block.
+/// The message bytes are left as zeros for the caller to fill in.
 fn last_block<const BLOCK: usize>(length: usize) -> [u8; BLOCK] {
     let mut block = [0; BLOCK];
     if let Some(terminator) = block.get_mut(length) {

@@ -57,7 +57,7 @@ impl<'a> PublicKey<'a> {
         if body.first() == Some(&VERSION) {
             read_value(&mut body)?;
         }
-        // Serial number, algorithm, issuer, validity, subject.
+        // Skip the serial number, algorithm, issuer, validity and subject.
         for _ in 0..5 {
             read_value(&mut body)?;
         }

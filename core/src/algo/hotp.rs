@@ -23,13 +23,13 @@ pub struct Code {
 }
 
 impl Code {
-    /// Keeps the last `digits` digits of a truncated value, at most ten.
+    /// Builds a code from the last `digits` digits (at most ten) of a truncated HMAC.
     pub(super) fn last_digits(value: u32, digits: u32) -> Self {
         let modulus = 10_u64.saturating_pow(digits.min(10));
         Self::new(u64::from(value) % modulus, usize::try_from(digits.min(10)).unwrap_or(10))
     }
 
-    /// Keeps all digits of a truncated value, without leading zeros.
+    /// Builds a code from all digits of a truncated HMAC, without leading zeros.
     pub(super) fn all_digits(value: u32) -> Self {
         Self::last_digits(value, value.checked_ilog10().unwrap_or(0) + 1)
     }
@@ -62,10 +62,10 @@ impl std::fmt::Debug for Code {
 
 /// The OTP length is outside [`DIGITS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("otp length {0} is not between 4 and 10")]
+#[error("OTP length must be between 4 and 10, got {0}")]
 pub struct UnsupportedDigits(pub u32);
 
-/// HMAC with the key already absorbed.
+/// An HMAC state that is already initialised with the key.
 #[derive(Clone)]
 enum KeyedMac {
     Sha1(CounterMac<Sha1, 64>),
@@ -77,7 +77,7 @@ enum KeyedMac {
 pub struct Hotp {
     mac: KeyedMac,
     len: usize,
-    /// Saturates at `u32::MAX` for ten digits, which still exceeds every truncated value.
+    /// `10^digits`. For ten digits it saturates at `u32::MAX`, which is still larger than any truncated HMAC.
     modulus: u32,
 }
 
@@ -107,7 +107,7 @@ impl Hotp {
         Code::new(found, self.len)
     }
 
-    /// Calls `visit` with each of the `count` counters starting at `first` and its OTP.
+    /// Calls `visit(counter, otp)` for `count` consecutive counters, starting at `first`.
     fn for_each(&self, first: u64, count: u64, mut visit: impl FnMut(u64, u64)) {
         let visit = |counter, mac: &[u8]| visit(counter, u64::from(truncate(mac) % self.modulus));
         match &self.mac {
@@ -164,8 +164,8 @@ impl FirstMatch {
     }
 }
 
-/// Returns the first matching position among the first [`WINDOW_MAX`] of `range`. The running time depends only on the
-/// range.
+/// Returns the first position in `range` that matches, checking at most [`WINDOW_MAX`] positions. The running time
+/// depends only on the range.
 pub(super) fn find_first(range: Range<u64>, is_match: impl Fn(u64) -> Choice) -> Option<u64> {
     let mut first = FirstMatch::new();
     (range.start..range.start + search_len(&range))

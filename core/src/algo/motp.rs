@@ -15,7 +15,7 @@ pub const LENGTH_MAX: u32 = 32;
 
 /// The OTP length is not between 1 and [`LENGTH_MAX`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("otp length {0} is not between 1 and {LENGTH_MAX}")]
+#[error("OTP length must be between 1 and {LENGTH_MAX}, got {0}")]
 pub struct UnsupportedLength(pub u32);
 
 /// An mOTP generator for one device.
@@ -69,7 +69,7 @@ impl<'a> Motp<'a> {
 mod tests {
     use super::*;
 
-    /// Each value is `printf '%s%s%s' SLOT SEED PIN | md5sum | cut -c1-6`.
+    /// The expected values come from `printf '%s%s%s' SLOT SEED PIN | md5sum | cut -c1-6`.
     #[test]
     fn matches_md5sum() {
         for (slot, seed, pin, otp) in [

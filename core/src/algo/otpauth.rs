@@ -235,8 +235,8 @@ mod tests {
         );
     }
 
-    /// Google's format: "Neither issuer nor account name may themselves contain a colon", and the issuer must be the
-    /// same in both places.
+    /// Google's specification says: "Neither issuer nor account name may themselves contain a colon". The issuer in the
+    /// label must also match the `issuer` parameter.
     #[test]
     fn removes_colons_from_issuer_and_account() {
         for (issuer, account, label, parameter) in [

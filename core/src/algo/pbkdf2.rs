@@ -17,13 +17,13 @@ pub fn with_sha256(password: &[u8], salt: &[u8], iterations: u32, length: usize)
     derive::<Sha256>(password, salt, iterations, length)
 }
 
-/// Derives a key with HMAC-SHA-512, within the same limits.
+/// Like `with_sha256`, but uses HMAC-SHA-512.
 #[must_use]
 pub fn with_sha512(password: &[u8], salt: &[u8], iterations: u32, length: usize) -> Zeroizing<Vec<u8>> {
     derive::<Sha512>(password, salt, iterations, length)
 }
 
-/// Derives a key with HMAC-SHA-1, within the same limits.
+/// Like `with_sha256`, but uses HMAC-SHA-1.
 #[must_use]
 pub fn with_sha1(password: &[u8], salt: &[u8], iterations: u32, length: usize) -> Zeroizing<Vec<u8>> {
     derive::<Sha1>(password, salt, iterations, length)

@@ -31,7 +31,7 @@ pub type Authenticator = [u8; 16];
 #[derive(Clone, Copy)]
 pub struct Packet<'a> {
     pub code: u8,
-    /// Distinguishes a client's outstanding requests.
+    /// Matches a reply to its request.
     pub identifier: u8,
     /// Random in a request, a hash in a reply.
     pub authenticator: Authenticator,
@@ -48,7 +48,7 @@ pub enum Signature {
 }
 
 impl<'a> Packet<'a> {
-    /// Parses a packet. The attributes must exactly fill the length in the header; any further bytes are padding.
+    /// Parses a packet. Its attributes must end exactly at the declared length; any bytes beyond that are padding.
     #[must_use]
     pub fn read(bytes: &'a [u8]) -> Option<Self> {
         let [code, identifier, high, low, authenticator @ ..] = *bytes.first_chunk::<HEADER>()?;
@@ -140,7 +140,7 @@ const MAC_HEADER: [u8; 2] = [MESSAGE_AUTHENTICATOR, 18];
 const SIGNED_PACKET_MIN: usize = HEADER + 18;
 
 impl<'a> PacketBuilder<'a> {
-    /// Starts a request with this identifier and authenticator, or the reply to such a request.
+    /// Starts building a packet. For a reply, pass the identifier and authenticator of the request.
     #[must_use]
     pub const fn new(code: u8, identifier: u8, request: Authenticator, secret: &'a [u8]) -> Self {
         Self { code, identifier, request, secret, attributes: Vec::new() }

@@ -9,13 +9,13 @@ pub fn step_at(seconds: u64, shift: i64, step_seconds: u64) -> Option<u64> {
     seconds.saturating_add_signed(shift).checked_div(step_seconds)
 }
 
-/// Returns the range from `behind` steps before `centre` to `ahead` steps after it, exclusive.
+/// Returns the half-open range of time steps `centre - behind..centre + ahead`.
 #[must_use]
 pub fn window_around(centre: u64, behind: u64, ahead: u64) -> Range<u64> {
     centre.saturating_sub(behind)..centre.saturating_add(ahead)
 }
 
-/// Returns the clock drift in seconds of a device that currently shows `step`, as a multiple of the step length.
+/// Returns the clock drift of a device that is at time step `step`. The result is in seconds, rounded to whole steps.
 #[must_use]
 pub fn clock_drift(step: u64, seconds: u64, step_seconds: u64) -> Option<i64> {
     let ours = seconds.checked_div(step_seconds)?;

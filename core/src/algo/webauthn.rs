@@ -2,7 +2,7 @@
 //!
 //! Attestation statements are not verified, so the authenticator model is self-reported.
 //!
-//! Existing libraries generate the challenge and read the clock themselves, which `core` must not do.
+//! Existing libraries are not used because they generate randomness and read the clock, which `core` must not do.
 
 mod cbor;
 mod cose_key;
@@ -66,7 +66,6 @@ pub struct Requirements<'a> {
     pub rp_id: &'a str,
     /// Origins allowed in addition to `https://<rp_id>`, such as `https://portal.example.net`.
     pub origins: &'a [&'a str],
-    /// Whether subdomains of `rp_id` are allowed too.
     pub allows_subdomains: bool,
     pub challenge: &'a [u8],
     pub requires_user_verification: bool,

@@ -5,7 +5,7 @@ use aes::cipher::{BlockCipherDecrypt, KeyInit};
 use data_encoding::{Encoding, Specification};
 use zeroize::Zeroizing;
 
-/// Range of the session counter. The combined counter jumps to the next multiple when the key is plugged in.
+/// Number of session counter values. Plugging in the key advances the combined counter to the next multiple of this.
 pub const SESSION_COUNTS: u64 = 256;
 /// Length of the encrypted part, which follows the public ID.
 pub const OTP_CHARS: usize = 32;

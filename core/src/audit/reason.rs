@@ -1,8 +1,8 @@
 //! The reasons for a failed login.
 //!
-//! Each reason has a stable code and a message; many of the messages are LinOTP's. Audit rows and stored replies hold
-//! only the message, which [`FailureReason::from_detail`] decodes. As a result, rows of every version have a code, the
-//! stored format is the same on all nodes, and a code never reveals more than its message.
+//! Each reason has a stable code and a message, often LinOTP's. Audit rows and stored replies hold only the message,
+//! and [`FailureReason::from_detail`] derives the code from it. This way, rows written by older versions also get a
+//! code, all nodes use the same stored format, and a code never reveals more than its message.
 
 /// The placeholder in a message template.
 const PLACEHOLDER: &str = "{}";

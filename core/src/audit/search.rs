@@ -1,7 +1,7 @@
 //! History queries: column filters, sorting and pagination.
 //!
-//! All kinds of rows have the same columns, so one index serves all: a reporting row keeps its event under
-//! [`Column::Action`], its state under [`Column::TokenType`] and its count under [`Column::Info`].
+//! All row types share the same columns, so a single index covers them. A reporting row stores its event in
+//! [`Column::Action`], its status in [`Column::TokenType`] and its count in [`Column::Info`].
 
 mod pattern;
 
@@ -143,11 +143,11 @@ impl Filter {
 pub struct Query {
     pub kind: RowKind,
     pub conditions: Vec<Condition>,
-    /// Whether one matching condition is enough.
+    /// If true, the conditions are combined with OR instead of AND.
     pub any: bool,
     /// An additional filter that rows must match.
     pub filter: Filter,
-    /// The time range to search, regardless of the conditions.
+    /// The time range to search. Always applies, in addition to the conditions.
     pub time_range: Range<UnixMillis>,
     /// The column to sort by. [`Column::Date`] sorts by row number, because timestamps never decrease.
     pub sort: Column,

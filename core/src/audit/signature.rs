@@ -1,4 +1,4 @@
-//! Signatures over the history, stored as rows in the hash chain that they sign.
+//! Audit log signatures. Each signature is itself stored as a row in the hash chain.
 
 use serde::{Deserialize, Serialize};
 

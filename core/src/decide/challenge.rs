@@ -75,8 +75,8 @@ fn root_of(transaction: &str) -> TransactionId {
     transaction_root(&TransactionId::from(transaction))
 }
 
-/// Returns true if `requested` refers to the challenge `id`. A full-length id without a dot must match exactly. Any
-/// other is truncated at the dot and matches all sub-transactions of that root.
+/// Returns true if `requested` refers to the challenge `id`. A full-length ID without a dot must match exactly.
+/// Otherwise the part before the dot is taken as the root ID, and all of its sub-transactions match.
 fn matches_transaction(settings: &Settings, id: &TransactionId, requested: &str) -> bool {
     let full =
         usize::try_from(settings.transaction_id_length()).is_ok_and(|length| requested.len() == length);
@@ -111,8 +111,8 @@ pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: 
 
 /// Closes a challenge whose code was used, along with related challenges.
 ///
-/// These are the token's older challenges, any that expect the same code, and the rest of the transaction. Push
-/// requests are answered individually, so older ones stay open.
+/// Related challenges are the token's older ones, those that expect the same code, and the others in the transaction.
+/// Older push requests stay open, because each is answered individually.
 pub(crate) fn consume(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
     let (root, configuration) = (transaction_root(&answered.id), cx.view.configuration());
     let token = cx.view.token(&answered.record.serial);

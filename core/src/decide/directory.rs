@@ -15,11 +15,9 @@ use crate::resolver_name::is_local_admins;
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
 use crate::user_input::{composed, decomposed, has_single_form, unicode_forms};
 
-/// The result of looking up one user in a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserLookup {
     Entry(Arc<UserEntry>),
-    /// The user was not found in the resolver.
     Absent,
     /// The resolver is unreachable or undefined. This is recorded in the audit row.
     Unavailable,
@@ -111,7 +109,7 @@ pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Sto
     Ok(lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)))
 }
 
-/// Looks up users by id. Returns `None`, and records it in the audit row, if the resolver is unavailable.
+/// Looks up users by ID. If the resolver is unavailable, notes that in the audit row and returns `None`.
 pub(crate) fn users_by_id(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
@@ -130,8 +128,8 @@ pub(crate) fn users_by_id(
     query_users(cx, &resolver, Question::UsersById { resolver: resolver.clone(), user_ids, page })
 }
 
-/// Returns the users that match all terms, in any Unicode normalization form. Returns `None`, and records it in the
-/// audit row, if the resolver is unavailable.
+/// Returns the users that match all terms, in any Unicode normalization form. If the resolver is unavailable, notes
+/// that in the audit row and returns `None`.
 pub fn search_users(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,

@@ -109,7 +109,6 @@ pub(crate) fn as_root() -> TestState {
     state
 }
 
-/// Returns the administrator `root` as a caller.
 pub(crate) fn root() -> Administrator {
     let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
     Administrator { login: "root".to_owned(), lowercase_login: None, realm: ADMIN_REALM.to_owned(), resolver }

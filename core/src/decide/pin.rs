@@ -182,7 +182,7 @@ pub fn is_token_pin(
     Ok(false)
 }
 
-/// Returns true, and records it in the audit row, if characters of the input were lost to an encoding error.
+/// Returns true if an encoding error corrupted the input, and notes that in the audit row.
 ///
 /// Such input is never checked or forwarded, because each attempt would count as a wrong password and could lock a
 /// token or an account.

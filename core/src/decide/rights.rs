@@ -139,7 +139,6 @@ impl GrantedRealms {
         self.has_token_head(&TokenHead::from(token))
     }
 
-    /// Like [`Self::has_token`], but takes a `TokenHead`.
     pub(crate) fn has_token_head(&self, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Everywhere => true,
@@ -195,7 +194,7 @@ impl GrantedRealms {
 }
 
 pub(crate) fn denied(action: &str, description: &str) -> Stop {
-    Refusal::NotAllowed(format!("you do not have permission '{action}' for {description}")).into()
+    Refusal::NotAllowed(format!("you do not have the '{action}' permission for {description}")).into()
 }
 
 /// Requires permission for an action in `realm`, or in all realms if it is `None`.

@@ -37,7 +37,7 @@ const PREFIX: Field = Field::new("SUPPRESS_PREFIX", Text, "Prefix to remove from
 const CA: Field = Field::new("SERVER_CERTIFICATE", Multiline, "CA certificate")
     .advanced()
     .role(Role::CaCertificate)
-    .help("PEM. If empty, each node uses its system trust store.");
+    .help("PEM format. If empty, each node uses its system trust store.");
 
 const HTTP_SMS: &[Field] = &[
     URL,
@@ -156,7 +156,7 @@ const SMTP_EMAIL: &[Field] = &[
         .help("Leave empty if the server requires no login."),
     Field::new("SMTP_PASSWORD", Secret, "Password").role(Role::Password),
     Field::new("EMAIL_FROM", Text, "Sender address").with_default("linotp@example.com").role(Role::Sender),
-    Field::new("EMAIL_SUBJECT", Text, "Subject").help("Used unless a policy sets one."),
+    Field::new("EMAIL_SUBJECT", Text, "Subject").help("A policy can override this."),
     Field::new("SMTP_PORT", Number, "Port")
         .destination()
         .advanced()
@@ -182,7 +182,7 @@ const DEFAULT_PUSH: &[Field] = &[
     Field::new("push_url", Text, "Push service URL").required().role(Role::Server),
     Field::new("access_certificate", Multiline, "Client certificate and key")
         .advanced()
-        .help("PEM, if the service requires them."),
+        .help("PEM format. Only needed if the service requires a client certificate."),
     Field { key: "proxy", ..PROXY },
     Field { key: "server_certificate", ..CA },
 ];

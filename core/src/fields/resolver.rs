@@ -56,7 +56,7 @@ const LDAP: &[Field] = &[
     Field::new("only_trusted_certs", Switch, "Verify the server certificate").with_default("True"),
     Field::new("CACERTIFICATE", Multiline, "CA certificate")
         .role(Role::CaCertificate)
-        .help("PEM. If empty, each node uses its system trust store."),
+        .help("PEM format. If empty, each node uses its system trust store."),
     Field::new("NOREFERRALS", Switch, "Do not follow referrals").with_default("False").advanced(),
     Field::new("PROXY", Switch, "The server is an Active Directory proxy").with_default("False").advanced(),
     Field::new("TIMEOUT", Text, "Timeout").with_default("-1").advanced().help("In seconds."),

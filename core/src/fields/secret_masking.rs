@@ -41,7 +41,6 @@ fn mask_recursively(value: &mut Value, in_secret: bool) {
     }
 }
 
-/// Returns true if the setting with this name is a secret.
 #[must_use]
 pub fn is_secret(name: &str) -> bool {
     let name = name.to_lowercase();
@@ -85,7 +84,7 @@ fn redact_secrets(text: &mut String, value: &Value, redacted: &Value) {
 /// A masked value cannot be restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the passwords must be entered again, because the provider is new or its connection settings have changed"
+    "the passwords must be entered again because the provider is new or its connection settings have changed"
 )]
 pub struct SecretsNeeded;
 

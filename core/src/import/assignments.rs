@@ -108,7 +108,7 @@ mod tests {
             ("A1,\"alice\nA2,bob", "line 1: unclosed quote".to_owned()),
             (
                 "A1,alice,1234.0\n",
-                "line 1: a spreadsheet has changed the PIN: format the column as text".to_owned(),
+                "line 1: the PIN was altered by a spreadsheet; format the column as text".to_owned(),
             ),
             (
                 "A1,alice,1,2\n",

@@ -161,7 +161,7 @@ mod tests {
     }
 
     proptest! {
-        /// RFC 4180 section 2: a quoted cell with doubled quotation marks inside is read unchanged.
+        /// Quoting a cell and doubling its quotation marks (RFC 4180 section 2) must parse back to the original text.
         #[test]
         fn quoted_cells_round_trip(cells in prop::collection::vec("[a-z,;\"]{1,5}", 2..5), at in 0..3_usize) {
             let delimiter = DELIMITERS[at];

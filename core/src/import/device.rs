@@ -24,13 +24,11 @@ pub struct Device {
     pub time_step: Option<u64>,
     /// Clock drift in seconds.
     pub time_shift: Option<i64>,
-    /// The suite of an ocra2 token.
     pub ocra_suite: Option<Box<str>>,
     /// The token's owner and PIN, if the file includes them.
     pub assignment: Option<Box<DeviceAssignment>>,
 }
 
-/// The owner and PIN to assign to an imported token.
 #[derive(Clone, Debug, Default)]
 pub struct DeviceAssignment {
     /// The login or e-mail address.

@@ -20,7 +20,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             Some((serial, _))
                 if matches!(column_name(serial).as_str(), "serial" | "serialnumber" | "seriennummer") => {}
             Some((_, secret)) if is_scientific_notation(secret) => {
-                let problem = "a spreadsheet has rounded the secret as a number: format the column as text";
+                let problem = "the secret was rounded by a spreadsheet; format the column as text";
                 parsed.fail(ImportError::at(line_number, problem));
             }
             Some((serial, secret)) if !serial.is_empty() && !secret.is_empty() => {

@@ -65,9 +65,9 @@ pub struct Options {
 
 /// Parses a token file.
 ///
-/// A duplicate serial is ambiguous, so the later row fails. Yubico's logs are the exception: they are chronological, so
-/// the last row for a slot wins. `random` must be the same for the same file. Otherwise a repeated import would create
-/// new tokens for rows without a serial.
+/// If a serial appears twice, the later row is rejected. Yubico's logs are chronological, so there the last row for a
+/// slot wins instead. `random` must be seeded identically each time a file is read, or reimporting it would create
+/// duplicate tokens for rows without a serial.
 ///
 /// # Errors
 /// Fails if the file as a whole is not in this format, or is too large.

@@ -50,7 +50,7 @@ pub(super) fn hash(name: &str) -> Option<&'static str> {
 /// rejects it later. Fails if a spreadsheet has rounded the seed.
 pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
     if is_scientific_notation(text) {
-        return Err("a spreadsheet has rounded the seed as a number: format the column as text");
+        return Err("the seed was rounded by a spreadsheet; format the column as text");
     }
     let is_separator = |c: char| c.is_whitespace() || matches!(c, '-' | ':' | '\u{200b}');
     let compact: Zeroizing<String> = Zeroizing::new(text.chars().filter(|c| !is_separator(*c)).collect());
@@ -104,7 +104,7 @@ fn is_number(text: &str) -> bool {
 /// Returns the PIN in a cell, or an error if a spreadsheet has mangled it.
 pub(super) fn pin(cell: &str) -> Result<&str, &'static str> {
     if is_spreadsheet_error(cell) || is_scientific_notation(cell) || is_formatted_number(cell) {
-        return Err("a spreadsheet has changed the PIN: format the column as text");
+        return Err("the PIN was altered by a spreadsheet; format the column as text");
     }
     Ok(without_apostrophe(cell))
 }

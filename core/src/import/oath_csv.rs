@@ -183,13 +183,13 @@ fn parse_token<'c>(
     if normalize::is_scientific_notation(serial) {
         return Err(ImportError::at(
             line_number,
-            "a spreadsheet has rounded the serial number: format the column as text",
+            "the serial number was rounded by a spreadsheet; format the column as text",
         ));
     }
     if normalize::is_formatted_number(serial) {
         return Err(ImportError::at(
             line_number,
-            "a spreadsheet has formatted the serial number: format the column as text",
+            "the serial number was reformatted by a spreadsheet; format the column as text",
         ));
     }
     if looks_like_seed(serial) && (key.len() < serial.len() || key == serial) {
@@ -317,7 +317,7 @@ mod tests {
         assert_eq!(summarize(&parse(text).unwrap()), rows);
     }
 
-    /// Accepting such rows would expose the seeds as serials in every token list.
+    /// If such rows were accepted, the seeds would appear as serials in every token list.
     #[test]
     fn rejects_seed_in_serial_column() {
         for seed in ["3132333435363738393031323334353637383930", "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"] {
@@ -350,7 +350,7 @@ mod tests {
             [
                 "line 1: unknown token type; expected hotp, totp or ocra2",
                 "line 2: unknown hash algorithm; expected sha1, sha256 or sha512",
-                "line 3: a spreadsheet has rounded the seed as a number: format the column as text",
+                "line 3: the seed was rounded by a spreadsheet; format the column as text",
                 "line 4: unclosed quote",
             ]
         );
@@ -368,7 +368,7 @@ mod tests {
             failed,
             [
                 "line 2: the serial number column contains a spreadsheet error",
-                "line 3: a spreadsheet has formatted the serial number: format the column as text",
+                "line 3: the serial number was reformatted by a spreadsheet; format the column as text",
             ]
         );
         assert_eq!(parsed.skipped, [SkippedRow { line_number: 5, reason: ImportProblem::NoSerial }]);
@@ -381,7 +381,7 @@ mod tests {
         let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
         assert_eq!(
             failed,
-            ["line 2: the otp length is not a number", "line 3: the time step is not a number"]
+            ["line 2: the OTP length is not a number", "line 3: the time step is not a number"]
         );
     }
 }

@@ -1,4 +1,4 @@
-//! How to treat the users named in a file.
+//! Options for handling the token owners listed in an import file.
 
 use super::Row;
 use crate::decide::directory::user::split_login;

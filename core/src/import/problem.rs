@@ -20,7 +20,7 @@ pub enum ImportProblem {
     TooManyColumns,
     #[error("static passwords cannot be imported")]
     StaticPassword,
-    #[error("the otp length is not a number")]
+    #[error("the OTP length is not a number")]
     InvalidOtpLength,
     #[error("the time step is not a number")]
     InvalidTimeStep,

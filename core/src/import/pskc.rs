@@ -24,8 +24,8 @@ pub enum Protection {
     Password(SecretText),
 }
 
-/// Reads a PSKC file. With `checks_serials`, serials other than four letters or digits followed by eight hex digits are
-/// skipped.
+/// Parses a PSKC file. If `checks_serials` is set, a token is skipped unless its serial consists of four letters or
+/// digits followed by eight hex digits.
 pub fn parse(text: &str, protection: &Protection, checks_serials: bool) -> Result<ParsedTokens, ImportError> {
     Parser { package: "KeyPackage", id: "Id", protection, checks_serials, keys: None }.read(text)
 }
@@ -77,7 +77,7 @@ impl Parser<'_> {
             }
         }
         if packages == 0 {
-            return Err(document.error(&format!("there is no {} in the file", self.package)));
+            return Err(document.error(&format!("the file has no {} element", self.package)));
         }
         Ok(parsed)
     }
@@ -228,7 +228,7 @@ fn derive(
         method.child("PBKDF2-params").ok_or_else(|| error("the PBKDF2-params element is missing"))?;
     let salt = base64_at(parameters, "Salt/Specified")?
         .ok_or_else(|| error("the Salt/Specified element is missing"))?;
-    let number = |name| number_at(parameters, name)?.ok_or_else(|| error(&format!("there is no {name}")));
+    let number = |name| number_at(parameters, name)?.ok_or_else(|| error(&format!("{name} is missing")));
     let (iterations, length) = (number("IterationCount")?, number("KeyLength")?);
     let iterations = u32::try_from(iterations).ok().filter(|count| (1..=ITERATIONS_MAX).contains(count));
     let length = usize::try_from(length).ok().filter(|length| (1..=LENGTH_MAX).contains(length));
@@ -245,7 +245,7 @@ fn derive(
 
 type KdfFn = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
 
-/// Selects the PBKDF2 variant, HMAC-SHA-1 by default. The error is the unsupported name.
+/// Selects the PBKDF2 variant (HMAC-SHA-1 by default). If it is unsupported, returns its name as the error.
 fn select_prf(parameters: &Element) -> Result<KdfFn, String> {
     let algorithm =
         parameters.child("PRF").and_then(|prf| prf.attribute("Algorithm")).unwrap_or_default().trim();
@@ -258,7 +258,7 @@ fn select_prf(parameters: &Element) -> Result<KdfFn, String> {
     }
 }
 
-/// Returns true for AES-CBC. The variant is later chosen by key length.
+/// Returns true for any AES-CBC algorithm. The key length later determines which one is used.
 fn is_aes(method: &Element) -> bool {
     ["#aes128-cbc", "#aes192-cbc", "#aes256-cbc"].iter().any(|known| is_algorithm(method, known))
 }
@@ -268,7 +268,7 @@ fn is_algorithm(element: &Element, suffix: &str) -> bool {
     element.attribute("Algorithm").is_some_and(|algorithm| algorithm.to_ascii_lowercase().ends_with(suffix))
 }
 
-/// Maps a key's algorithm to a token type, ignoring the URI prefix, which varies. The error is the unsupported name.
+/// Maps a key's algorithm to a token type, ignoring the varying URI prefix. Returns `Err(name)` if unsupported.
 fn token_type(key: &Element) -> Result<&'static str, String> {
     let algorithm = key.attribute("Algorithm").or_else(|| key.attribute("KeyAlgorithm")).unwrap_or_default();
     let name = algorithm.rsplit([':', '#', '/']).next().unwrap_or_default().trim();
@@ -281,7 +281,7 @@ fn token_type(key: &Element) -> Result<&'static str, String> {
     }
 }
 
-/// Returns true if `text` looks like a hex key of typical length, which is very unlikely for base64.
+/// Returns true if `text` looks like a hex key of typical length. Base64 text is very unlikely to match.
 fn is_hexadecimal(text: &str) -> bool {
     matches!(text.len(), 32 | 40 | 64 | 128) && text.bytes().all(|digit| digit.is_ascii_hexdigit())
 }

@@ -1,10 +1,10 @@
-//! `SafeNet` and Aladdin XML.
+//! Parser for `SafeNet` and Aladdin XML token files.
 
 use super::device::intern;
 use super::xml_reader::Document;
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, normalize};
 
-/// Reads a file. `hashlib` overrides the hash of all tokens, unless it is `auto`.
+/// Parses a file. Unless `hashlib` is `auto`, it overrides the hash algorithm of every token.
 pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
     let mut document = Document::open(text)?;
     if document.root != "Tokens" {

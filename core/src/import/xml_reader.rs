@@ -55,7 +55,7 @@ pub(super) struct Document<'a> {
     reader: Reader<&'a [u8]>,
     /// The root element's name, without its namespace prefix.
     pub(super) root: String,
-    /// The byte offset up to which lines have been counted, and the line number there.
+    /// The byte offset and line number at which line counting last stopped.
     line_cursor: (usize, usize),
     /// Whether the end of the root element has been reached.
     finished: bool,
@@ -74,7 +74,7 @@ impl<'a> Document<'a> {
                     document.root = local_name(&start);
                     document.finished = true;
                 }
-                Event::Eof => return Err(document.error("there is no XML element in the file")),
+                Event::Eof => return Err(document.error("the file contains no XML elements")),
                 Event::Text(text) if !text.trim().is_empty() => {
                     return Err(document.error("unexpected text before the root element"));
                 }
@@ -155,7 +155,7 @@ impl<'a> Document<'a> {
         let event = self.reader.read_event();
         self.count_lines();
         match event {
-            Ok(Event::DocType(_)) => Err(self.error("a document type is not allowed in a token file")),
+            Ok(Event::DocType(_)) => Err(self.error("a DOCTYPE is not allowed in a token file")),
             Ok(event) => Ok(event),
             Err(problem) => Err(self.error(&format!("not well-formed XML: {problem}"))),
         }
@@ -163,7 +163,7 @@ impl<'a> Document<'a> {
 
     fn element(&self, start: &BytesStart<'_>) -> Result<Element, ImportError> {
         let mut attributes: Vec<(String, String)> = Vec::new();
-        // The library's duplicate check takes quadratic time.
+        // Disable the library's check for duplicate attributes, which takes quadratic time.
         for attribute in start.attributes().with_checks(false) {
             let attribute = attribute.map_err(|_| self.error("an attribute is malformed"))?;
             if attributes.len() == ATTRIBUTES_MAX {
@@ -239,7 +239,7 @@ mod tests {
             ("<r><a></b></r>", "not well-formed"),
             ("<r><a b=1/></r>", "malformed"),
             ("<r><a>&nbsp;</a></r>", "entity"),
-            (billion_laughs, "document type"),
+            (billion_laughs, "DOCTYPE"),
             (deep.as_str(), "too deeply"),
             (many.as_str(), "too large"),
             (long.as_str(), "too large"),

@@ -31,7 +31,7 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
                 let mut row = Device::new("hmac", &serial, sixth);
                 let length = columns.get(11).filter(|length| !length.is_empty()).unwrap_or(&"6").parse();
                 let length = length
-                    .map_err(|_| ImportError::at(line_number, "the otp length in column 12 is not a number"));
+                    .map_err(|_| ImportError::at(line_number, "the OTP length in column 12 is not a number"));
                 parsed.add_result(length.map(|length| {
                     row.otplen = Some(length);
                     Row { line_number, token: row, counter: None, identity: identity("UBOM", fourth, third) }
@@ -150,7 +150,7 @@ mod tests {
         let text = "OATH-HOTP,d,1,cccccccc,,00,,,0,0,0,six\nOATH-HOTP,d,2,cccccccc,,00,,,0,0,0,8";
         let parsed = parse(text, &mut Random::new(&[1; 32])).unwrap();
         let problem = parsed.failed.first().unwrap().to_string();
-        assert_eq!(problem, "line 1: the otp length in column 12 is not a number");
+        assert_eq!(problem, "line 1: the OTP length in column 12 is not a number");
         assert_eq!(parsed.rows.len(), 1);
     }
 }

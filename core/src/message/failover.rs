@@ -10,7 +10,6 @@ pub enum SendOutcome {
     Sent,
     /// The provider was reached but reported a failure. There is no failover, because the message may have been sent.
     Refused,
-    /// The provider could not be reached.
     Unavailable,
 }
 
@@ -20,7 +19,6 @@ pub enum NextStep {
     Try(ProviderName),
     Sent,
     Refused,
-    /// None of the providers can be reached.
     NoneReachable,
 }
 

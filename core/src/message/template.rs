@@ -19,7 +19,7 @@ pub struct MessageValues<'a> {
 /// Maximum placeholder length. Bounds the search in templates with many brackets.
 const PLACEHOLDER_MAX: usize = 100;
 
-/// Expands placeholders in a single pass, so values are never expanded again. Unknown placeholders are kept.
+/// Expands placeholders in a single pass, so substituted values are not expanded. Unknown placeholders are kept.
 fn fill<'v>(text: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
     let mut filled = String::with_capacity(text.len());
     let mut rest = text;
@@ -177,8 +177,8 @@ pub struct RenderedMail {
 }
 
 impl MailText {
-    /// Renders a provider's template, which includes headers and overrides policies. Missing headers are added, except
-    /// for content headers.
+    /// Renders a provider's template, which has its own headers and takes precedence over text set by policies. Adds
+    /// any missing headers other than content headers.
     #[must_use]
     pub fn render(
         &self,

@@ -22,14 +22,12 @@ pub enum RawValue {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ActionMap(BTreeMap<Box<str>, RawValue>);
 
-/// Why an action field cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ActionParseError {
     #[error(
         "unclosed quote ({0}); to use this character in a value, enclose the value in the other kind of quotes"
     )]
     OpenQuote(char),
-    /// The same key has two values.
     #[error("'{0}' appears twice with different values")]
     ConflictingValues(Box<str>),
 }

@@ -45,7 +45,6 @@ pub enum AllowedValues {
     ListOf(&'static [&'static str]),
 }
 
-/// An action's metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Definition {
     pub scope: Scope,

@@ -9,7 +9,6 @@ use super::value::{ActionValue as _, ValueType};
 const ON: &str = "true";
 const OFF: &str = "false";
 
-/// An action and its form value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The action name, including any sub-key.
@@ -18,7 +17,7 @@ pub struct Entry {
     pub value: String,
 }
 
-/// A value that the grammar cannot express.
+/// A value that cannot be represented in an action string, even with quotes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}: a value cannot contain both single and double quotes")]
 pub struct UnquotableValue(pub String);

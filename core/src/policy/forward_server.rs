@@ -1,7 +1,7 @@
 //! Parsing of the `forward_server` action and encryption of its secrets.
 //!
 //! Secrets are never stored, shown, exported or audited in plaintext. A RADIUS secret is a URL parameter, and an HTTP
-//! secret is the password in `user:password@host`. Once encrypted, either is stored in the `encsecret` parameter.
+//! secret is the password in `user:password@host`. Both kinds are encrypted and stored in the `encsecret` parameter.
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
@@ -68,7 +68,7 @@ pub enum Server {
         port: u16,
         /// `None` if the secret is missing or malformed.
         secret: Option<Sealed>,
-        /// Whether replies always need a Message-Authenticator. If false, it is required once the server has sent one.
+        /// Whether replies must have a Message-Authenticator. If false, this is only enforced after one has been seen.
         require_message_authenticator: bool,
     },
 }

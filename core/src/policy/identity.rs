@@ -5,10 +5,10 @@ use std::sync::Arc;
 use crate::decision::Stop;
 use crate::user::UserEntry;
 
-/// The user lookups that conditions need.
+/// Looks up users during the evaluation of policy conditions.
 pub trait Directory {
-    /// Looks up a login, possibly stopping to query the resolver. Returns `None` if the resolver is missing, does not
-    /// respond or has no such user.
+    /// Looks up a login, which may suspend evaluation to query the resolver. Returns `None` if the resolver is
+    /// missing, does not respond or has no such user.
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop>;
 }
 
@@ -63,7 +63,7 @@ impl Identity<'_> {
         Ok(!self.login.is_empty() && directory.find(name, self.login)?.is_some())
     }
 
-    /// Applies `test` to the user's entry in `resolver`. Defaults to the user's own resolver, which requires a realm.
+    /// Applies `test` to the user's entry in `resolver`, or by default in their own resolver (if a realm is set).
     pub(super) fn with_entry(
         &self,
         resolver: Option<&str>,

@@ -14,7 +14,7 @@ const KEYS: [&str; 8] = ["action", "scope", "realm", "user", "time", "client", "
 /// An error in a policy file. Line numbers are 1-based.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
-    #[error("the file contains no policy")]
+    #[error("the file contains no policies")]
     Empty,
     /// The line is not a section, an assignment or a comment.
     #[error("line {0}: expected [name], key = value, or a comment")]
@@ -30,7 +30,6 @@ pub enum ImportError {
     /// `active` is not a boolean.
     #[error("line {line}: {problem}")]
     Active { line: usize, problem: String },
-    /// A value is enclosed in typographic quotes.
     #[error("line {0}: use straight quotation marks, \" or '")]
     CurlyQuotes(usize),
     /// A closing quote is missing or is followed by extra text.

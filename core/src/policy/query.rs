@@ -85,7 +85,7 @@ pub enum Applicability {
     Overridden(Column),
     /// This column does not match.
     Mismatch(Column),
-    /// The time condition does not match and contains an impossible window, which older versions did not reject.
+    /// The time condition does not match, and one of its windows never can. Older versions accepted such windows.
     NeverMatches(String),
     Inactive,
     /// A column cannot be parsed; the request fails.
@@ -120,8 +120,8 @@ impl<'a> Lookup<'a> {
 }
 
 impl PolicySet {
-    /// Returns the applicable policies, sorted by name. May stop to query a resolver, and fails if a relevant policy
-    /// cannot be parsed.
+    /// Returns the applicable policies, sorted by name. May suspend evaluation to query a resolver. Fails if a
+    /// relevant policy cannot be parsed.
     pub fn select<'s>(
         &'s self,
         lookup: &Lookup<'_>,
@@ -224,7 +224,7 @@ impl PolicySet {
         Ok(!self.select(&lookup, subject, directory)?.is_empty())
     }
 
-    /// Explains whether each policy with the action applies, including inactive policies. Sorted by name.
+    /// Reports whether and why each policy with this action applies. Includes inactive policies and sorts by name.
     pub fn explain(
         &self,
         lookup: &Lookup<'_>,
@@ -302,7 +302,7 @@ fn wrong_type_error<T: ActionValue>(policy: &Policy, action: &str, raw: &RawValu
         RawValue::Text(text) => text,
     };
     Refusal::Other(format!(
-        "policy {}: the value of {action} is {displayed}, but {kind} is expected",
+        "policy {}: the value of {action} is {displayed}, but must be of type {kind}",
         policy.name
     ))
     .into()
@@ -328,7 +328,7 @@ impl Policy {
         })
     }
 
-    /// Returns true if the policy is valid and clearly does not match the user.
+    /// Returns true if the policy is valid and a cheap check shows that it cannot match the user.
     fn rules_out(&self, identity: &Identity<'_>) -> bool {
         self.is_valid && self.user.as_ref().is_ok_and(|users| users.rules_out(identity))
     }

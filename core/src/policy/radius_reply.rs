@@ -63,18 +63,18 @@ impl Template {
         let (name, value) = (name.trim(), value.trim());
         let attribute = ReplyAttribute::find(name).ok_or_else(|| {
             let known: Vec<&str> = ReplyAttribute::names().collect();
-            format!("instead of {name}, 26.VENDOR.TYPE or one of {}", known.join(", "))
+            format!("26.VENDOR.TYPE or one of {} instead of {name}", known.join(", "))
         })?;
         let (text, placeholder) = match value.split_once('{') {
             None => {
-                attribute.encode(value).map_err(|expected| format!("for {name}, {expected}"))?;
+                attribute.encode(value).map_err(|expected| format!("{expected} for {name}"))?;
                 (value, None)
             }
             Some((text, rest)) => {
                 let closed =
                     rest.split_once('}').filter(|(inside, _)| !inside.is_empty() && !rest.contains('{'));
                 let (inside, after) =
-                    closed.ok_or_else(|| format!("for {name}, one placeholder such as {{groups}}"))?;
+                    closed.ok_or_else(|| format!("one placeholder in {name}, such as {{groups}}"))?;
                 let (field, pattern) = inside.split_once(':').unwrap_or((inside, "*"));
                 let (field, pattern) = (field.trim().to_owned(), pattern.trim().to_lowercase());
                 (text, Some(Placeholder { field, pattern, after: after.to_owned() }))

@@ -5,7 +5,7 @@ use std::fmt;
 /// A policy scope. Names are case-sensitive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
-    /// Administrators' rights over tokens and users.
+    /// What administrators may do with tokens and users.
     Admin,
     Audit,
     Authentication,
@@ -26,7 +26,7 @@ pub enum Scope {
     Reporting,
     /// Access to recorded token counts.
     ReportingAccess,
-    /// Users' rights over their own tokens.
+    /// What users may do with their own tokens.
     Selfservice,
     /// Access to the configuration.
     System,

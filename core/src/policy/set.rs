@@ -57,7 +57,7 @@ impl PolicyFields {
     }
 }
 
-/// Maps a blank column or `None`, which old exports contain, to the empty string.
+/// Returns an empty string if the column is blank or contains the literal text `None`, as in old exports.
 pub(super) fn none_as_empty(text: &str) -> &str {
     match text.trim() {
         "" | "None" => "",
@@ -203,7 +203,7 @@ impl ScopeIndex {
 }
 
 impl PolicySet {
-    /// Compiles records, in any order.
+    /// Compiles policy records, which do not need to be sorted.
     #[must_use]
     pub fn compile(records: impl IntoIterator<Item = (PolicyName, Arc<PolicyV1>)>) -> Self {
         let compile = |(name, record): (PolicyName, Arc<PolicyV1>)| {

@@ -15,14 +15,14 @@ use crate::settings::parse_switch;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidAction {
     /// The scope does not exist.
-    #[error("there is no scope '{0}'")]
+    #[error("unknown scope '{0}'")]
     Scope(Box<str>),
     /// The action does not exist in the scope.
-    #[error("there is no action '{action}' in scope {scope}")]
+    #[error("unknown action '{action}' in scope {scope}")]
     Unknown { scope: Scope, action: Box<str> },
     #[error("action '{0}' needs a value: use {0}=...")]
     MissingValue(&'static str),
-    #[error("action '{action}' cannot be '{value}': {expected} is expected")]
+    #[error("action '{action}' cannot be '{value}': expected {expected}")]
     Value { action: &'static str, value: Box<str>, expected: Box<str> },
 }
 
@@ -61,7 +61,7 @@ pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
 /// Checks the actions of a policy.
 ///
 /// A string or set action without a value is always rejected. Action names and values are only checked if `strict` is
-/// set, which follows the `policy_action_validation` setting.
+/// set. Its value comes from the `policy_action_validation` setting.
 pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(), InvalidAction> {
     let known_scope = Scope::find(scope);
     if strict && known_scope.is_none() && !is_misspelled_scope(scope, items) {
@@ -89,13 +89,13 @@ pub fn check_action(scope: Scope, key: &str, raw: &RawValue, strict: bool) -> Re
     if strict { check_value(definition, raw) } else { Ok(()) }
 }
 
-/// Checks values that have their own syntax. This always runs, because an error in them would fail every login.
+/// Checks values that have their own syntax, even in non-strict mode, because an invalid one would break every login.
 fn check_grammar(action: &'static str, raw: &RawValue) -> Result<(), InvalidAction> {
     let value = Box::<str>::read(raw).unwrap_or_default();
     let expected = if action == RADIUS_REPLY.name {
         RadiusReply::parse(&value).err()
     } else if action == AUTH_CACHE.name && AuthCache::read(raw).is_none() {
-        Some("a duration of at most one day and a repeat count, such as 10s/2,".to_owned())
+        Some("a duration of at most one day and a repeat count, such as 10s/2".to_owned())
     } else {
         None
     };

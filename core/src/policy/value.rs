@@ -30,7 +30,7 @@ impl ValueType {
 pub trait ActionValue: Sized + PartialEq {
     const KIND: ValueType;
 
-    /// Parses a raw value. `None` means that it has the wrong type, which fails the request.
+    /// Parses a raw value. Returns `None` if it has the wrong type, in which case the request fails.
     fn read(raw: &RawValue) -> Option<Self>;
 }
 
@@ -159,7 +159,7 @@ pub struct LockDuration(pub Option<u64>);
 impl ActionValue for LockDuration {
     const KIND: ValueType = ValueType::IntOrDuration;
 
-    /// 0 and `false` mean that locks never expire. Taken literally, 0 seconds would disable locking.
+    /// Treats 0 and `false` as "never expires", because a zero-second lock would amount to no lock at all.
     fn read(raw: &RawValue) -> Option<Self> {
         let seconds = match (raw, IntOrDuration::read(raw)) {
             (RawValue::On, _) => DEFAULT_LOCK_SECONDS,

@@ -56,7 +56,7 @@ pub struct ReplyV1 {
     /// The root transaction, if several tokens were challenged.
     pub root: Option<TransactionId>,
     pub challenges: Vec<ChallengedV1>,
-    /// Additional details that policies disclose to the client, as JSON.
+    /// Additional reply details as JSON, if a policy allows the client to see them.
     pub detail: Option<Box<str>>,
 }
 

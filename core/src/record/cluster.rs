@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use crate::time::UnixMillis;
 use crate::user::RealmName;
 
-/// The start of the retained history. All nodes have removed the rows up to this one, and the chain continues from its
-/// hash.
+/// The start of the retained history. All nodes have removed every row up to and including row `number`, and the hash
+/// chain continues from that row's hash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryAnchorV1 {
     /// Number of the last row removed.

@@ -36,7 +36,7 @@ pub struct ResolverV1 {
     pub kind: ResolverKind,
     /// Parameters keyed by LinOTP's names (`fileName`, `LDAPURI`, …).
     pub parameters: BTreeMap<Box<str>, Parameter>,
-    /// A managed resolver: its users are imported, and it can only be renamed.
+    /// Whether this is a managed resolver, whose users are imported. Only its name can be edited.
     pub readonly: bool,
 }
 

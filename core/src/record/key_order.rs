@@ -99,7 +99,7 @@ pub fn usage_serial(ordered: &[u8]) -> Option<RawStr<'_>> {
 }
 
 impl IndexKey {
-    /// Appends the encoded index key. The encoding is prefix-free, so a member key can follow it.
+    /// Appends the encoded index key. No encoding is a prefix of another, so a record key can safely be appended.
     pub fn write_ordered(&self, to: &mut Vec<u8>) {
         match self {
             Self::Configuration => to.push(0),

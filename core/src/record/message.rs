@@ -18,7 +18,7 @@ pub struct ProviderV1 {
     pub managed: Option<Sealed>,
 }
 
-/// A message with an OTP to be delivered. It is removed once it is delivered or has expired.
+/// An OTP message awaiting delivery. It is removed once it has been delivered or has expired.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageV1 {
     pub channel: Channel,
@@ -28,7 +28,7 @@ pub struct MessageV1 {
     pub content: Sealed,
     /// The associated challenge, which is removed if delivery fails.
     pub challenge: Option<TransactionId>,
-    /// A token enrolled along with this message. It is removed if delivery fails, since the user never learned of it.
+    /// The token enrolled with this message. It is deleted if delivery fails, because the user was never notified.
     pub enrolled: Option<Serial>,
     /// When the sending node's claim expires and the leader takes over delivery.
     pub claimed_until: UnixMillis,

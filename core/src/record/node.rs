@@ -9,7 +9,7 @@ use crate::time::UnixMillis;
 /// All node IDs ever assigned. They share one record, so concurrent changes conflict instead of reusing an ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodesV1 {
-    /// The highest ID ever assigned; it never decreases. IDs up to this value that have no entry are retired.
+    /// The highest ID ever assigned; it never decreases. An ID at or below it counts as retired if it has no entry.
     pub last_id: u64,
     pub nodes: BTreeMap<u64, NodeEntry>,
 }
@@ -37,7 +37,7 @@ pub struct InvitationV1 {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeMemberV1 {
-    /// A random ID that identifies the data directory. A wiped directory gets a new one and is rejected.
+    /// The data directory's random ID. Wiping the directory changes the ID, so the node is then rejected.
     pub incarnation: [u8; 16],
     /// The `host:port` for cluster traffic.
     pub raft_addr: Box<str>,

@@ -8,7 +8,7 @@ use crate::user::{Owner, RealmName, Serial, TransactionId};
 /// A session. It is stored under a hash of its secret, so that no snapshot holds a usable cookie or link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionV1 {
-    /// The user's ID, so that another user who later gets the same login does not inherit the session.
+    /// Identifies the user by ID, so that the session does not carry over if the login name is reassigned.
     pub owner: Owner,
     /// The login as spelled in the resolver.
     pub login: Box<str>,

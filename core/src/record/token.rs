@@ -1,4 +1,4 @@
-//! Token records: the rarely changing definition, and the usage that changes with every login.
+//! Token records. A token's definition rarely changes, while its usage record is updated on every login.
 
 use std::collections::BTreeMap;
 
@@ -28,9 +28,7 @@ pub enum TokenType {
     Forward,
     /// A Yubikey validated by Yubico's server.
     Yubico,
-    /// OTPs sent by SMS.
     Sms,
-    /// OTPs sent by e-mail.
     Email,
     /// OTPs delivered by voice call.
     Voice,
@@ -106,7 +104,7 @@ pub const CREDENTIAL_ID: &str = "credential_id";
 pub const PAIRING: &str = "state";
 
 impl TokenV1 {
-    /// Returns true if logins consider this token, either because it is enabled or because it is still being paired.
+    /// Returns true if the token is a candidate for logins, meaning that it is enabled or still being paired.
     #[must_use]
     pub fn is_usable(&self) -> bool {
         let has_phone = matches!(self.token_type, TokenType::Qr | TokenType::Push);
@@ -147,9 +145,9 @@ pub struct UsageV1 {
     /// TOTP: drift of the device's clock in seconds (`timeShift`).
     pub time_shift: i64,
     pub auto_resync: Option<AutoResync>,
-    /// Number of authentications (`count_auth`); `None` until first counted.
+    /// Number of authentications (`count_auth`), or `None` if none has been counted yet.
     pub count_auth: Option<u32>,
-    /// Number of successful authentications (`count_auth_success`); `None` until first counted.
+    /// Number of successful authentications (`count_auth_success`), or `None` if none has been counted yet.
     pub count_auth_success: Option<u32>,
     /// Last time the token was used in a login attempt, if recorded (`LastAuthMatch`).
     pub last_match_at: Option<UnixMillis>,

@@ -12,8 +12,8 @@ use crate::secret::{KeyId, PinHash};
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
-/// A borrowed string with deferred UTF-8 validation. Lists only compare most strings, which is cheaper than validating
-/// them.
+/// A borrowed string with deferred UTF-8 validation. When tokens are listed, most strings are only compared, which is
+/// cheaper than validating them.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RawStr<'a>(&'a [u8]);
 
@@ -75,7 +75,7 @@ pub enum UsageRecord {
     Usage(UsageV1),
 }
 
-/// The token fields that lists need. The field order must match [`TokenV1`], whose encoding this is decoded from.
+/// The fields needed to list tokens. They are decoded from a serialized [`TokenV1`], so the field order must match.
 /// Skipped fields have type `()`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct TokenHead<'a> {

@@ -8,10 +8,10 @@ use super::Settings;
 /// If enabled, changes through `/userservice` require a recently verified second factor, as in the portal.
 pub const USERSERVICE_FACTOR: &str = "security.userservice_factor";
 
-/// Passkeys are accepted only from the web origins that the operator lists.
+/// If enabled, passkeys are accepted only from the configured web origins.
 pub const PASSKEY_ORIGINS: &str = "security.passkey_origins";
 
-/// An `otppin` policy applies to administrators only if it names their realm.
+/// If enabled, an `otppin` policy applies to administrators only if it lists their realm explicitly.
 pub const ADMIN_TOKEN_PIN: &str = "security.admin_token_pin";
 
 impl Settings {

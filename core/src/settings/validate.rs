@@ -40,7 +40,7 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
         "selfservice.language" => (matches!(value.trim(), "" | "en" | "de"), "en or de"),
         "policy_time_zone" => (
             Zone::parse(value).is_some(),
-            "a time zone such as UTC, UTC+1 or, in POSIX notation, CET-1CEST,M3.5.0,M10.5.0/3,",
+            "a time zone such as UTC, UTC+1 or, in POSIX notation, CET-1CEST,M3.5.0,M10.5.0/3",
         ),
         _ => return Ok(()),
     };
@@ -55,7 +55,7 @@ pub(super) fn is_date_format(text: &str) -> bool {
     while let Some(piece) = pieces.next() {
         match piece.chars().next() {
             Some(letter) if "aAwdbBmyYHIMSpfzZjUWcxXGuV".contains(letter) => directives += 1,
-            // `%%` leaves an empty piece, followed by plain text.
+            // An empty piece comes from an escaped `%%`, so the next piece is literal text.
             None => {
                 pieces.next();
             }

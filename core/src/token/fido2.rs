@@ -70,8 +70,8 @@ impl TokenRules for Fido2 {
         }
     }
 
-    /// Challenges are random and not backed up, so they cannot be replayed. Raising the counter would only make the
-    /// next login look like a cloned device.
+    /// Does nothing: challenges are random and not backed up, so responses cannot be replayed. Raising the counter
+    /// would only make the device look cloned at the next login.
     fn invalidate_after_restore(
         &self,
         _: &TokenV1,

@@ -77,7 +77,7 @@ pub(crate) struct Target {
     pub(crate) serial: Serial,
     pub(crate) token: Arc<TokenV1>,
     pub(crate) usage: Arc<UsageV1>,
-    /// The resync state change caused by a rejected OTP.
+    /// How to update the resync state if the OTP is rejected.
     pub(crate) resync: ResyncUpdate,
 }
 

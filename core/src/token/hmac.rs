@@ -101,7 +101,7 @@ impl TokenRules for Hmac {
     }
 }
 
-/// Handles an OTP beyond the look-ahead window. Remembers it, and accepts the next OTP if that arrives in time.
+/// Records an OTP beyond the look-ahead window, so that the next consecutive OTP is accepted if it arrives in time.
 fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
     let now = attempt.now.seconds();
     match attempt.usage.auto_resync {
@@ -156,7 +156,7 @@ pub(super) fn parse_hash(name: &str) -> Option<HashAlgorithm> {
         .find_map(|(known, hash)| name.eq_ignore_ascii_case(known).then_some(hash))
 }
 
-/// A generated seed is as long as the hash's output (RFC 6238 section 5.1).
+/// Returns the length of a generated seed, which equals the hash's output length (RFC 6238 section 5.1).
 pub(super) const fn seed_bytes(hash: HashAlgorithm) -> usize {
     match hash {
         HashAlgorithm::Sha1 => 20,

@@ -41,7 +41,7 @@ pub struct Init {
     pub verify: Option<bool>,
     /// `scope`: the token's scope as a JSON string.
     pub scope: Option<String>,
-    /// `rollout` was present: shorthand for the scope `{"path":["userservice"]}`.
+    /// Whether `rollout` was sent. It is shorthand for the scope `{"path":["userservice"]}`.
     pub rollout: bool,
     /// `timeStep` in seconds (totp).
     pub time_step: Option<u64>,
@@ -49,7 +49,7 @@ pub struct Init {
     pub time_window: Option<u64>,
     /// `timeShift` in seconds (totp).
     pub time_shift: Option<i64>,
-    /// `onetime` was present: the token is valid for one successful login (pw, spass).
+    /// Whether `onetime` was sent, which limits the token to one successful login (pw, spass).
     pub once: bool,
     /// `otppin` (motp) or `ocrapin` (ocra2): the device PIN.
     pub device_pin: Option<SecretText>,
@@ -78,7 +78,7 @@ pub struct Init {
     pub attestation: Option<String>,
 }
 
-/// The remote server that verifies a token's OTPs, and the token's identity there. Empty values count as absent.
+/// The remote server that verifies a token's OTPs, and the user or token to check there. Empty values are ignored.
 #[derive(Clone, Debug, Default)]
 pub struct UpstreamParams {
     /// `server`: URLs, or a host with its port.
@@ -99,7 +99,6 @@ pub struct UpstreamParams {
     pub checks_pin: Option<bool>,
 }
 
-/// The parameters of an `ocra2` token.
 #[derive(Clone, Debug, Default)]
 pub struct OcraParams {
     /// `ocrasuite`; defaults to the configured suite.
@@ -122,7 +121,7 @@ pub enum EnrollmentDetail {
     Code(SecretText),
     /// Any other JSON value, as JSON text.
     Json(String),
-    /// A pairing URL, preceded by its display order and description.
+    /// The display order, description and URL of a pairing link.
     Pairing(u8, &'static str, String),
 }
 

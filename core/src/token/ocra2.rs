@@ -135,7 +135,7 @@ impl TokenRules for Ocra2 {
         let callback =
             callback::url(cx, &QRTANURL, &callback_params, (trigger.serial, trigger.token), transaction)?
                 .unwrap_or_default();
-        // The default text is not part of the challenge, which would otherwise be the same at every login.
+        // Keep the default text out of the challenge. Otherwise, every login would get the same challenge.
         let display =
             if input.is_empty() { super::phone::display_text(cx, trigger)? } else { input.to_owned() };
         let mut parameters = vec![("tr", transaction), ("ch", challenge.as_str()), ("me", display.as_str())];
@@ -292,7 +292,7 @@ fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
     HEXLOWER.encode(&sign(suite, key, url))
 }
 
-/// The ranges to search for a response.
+/// The counter and time ranges in which to search for a matching response.
 struct SearchWindow {
     /// A single value if the suite has no counter.
     counters: std::ops::Range<u64>,
@@ -300,7 +300,7 @@ struct SearchWindow {
     seconds: std::ops::Range<u64>,
 }
 
-/// The server's model of a token's device.
+/// The parameters needed to compute the responses that a token's device would give.
 struct Device {
     suite: Suite,
     key: Zeroizing<Vec<u8>>,
@@ -407,7 +407,7 @@ impl Device {
         Verification::Accepted(Proof::at(if uncounted { attempt.usage.next_counter } else { position }))
     }
 
-    /// Remembers a response beyond the window, and accepts the next one if it follows closely.
+    /// Records a response that is outside the window, and accepts the next one if the two are close together.
     fn auto_resync(&self, attempt: &Attempt<'_>, question: &ChallengeData) -> Verification {
         let by_time = !self.suite.counter && self.suite.step_seconds.is_some();
         if !self.suite.counter && !by_time {

@@ -39,7 +39,7 @@ pub(super) fn phone_refusal(problem: PhoneError) -> Stop {
     Refusal::Other(problem.to_string()).into()
 }
 
-/// Returns a disabled copy of the token, ready to pair again. A token that counted as a second factor still counts.
+/// Returns a disabled copy of the token, ready to be paired again. It keeps its status as a second factor.
 pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
     let mut unpaired = TokenV1 { active: false, ..token.clone() };
     if token.token_type.rules().pending_state(&token.info).is_none() {
@@ -57,7 +57,7 @@ pub(super) struct Callback {
 }
 
 impl Callback {
-    /// Reads the callback from policies. Fails if none is set or the token's realms disagree.
+    /// Reads the callback from policies. Fails if none is set or if it differs between the token's realms.
     pub(super) fn from_policies(
         cx: &mut Context<'_>,
         token: &TokenV1,

@@ -72,7 +72,7 @@ fn length(password: &SecretText) -> Result<u32, Refusal> {
     match length {
         0 => Err(Refusal::MissingParameter("otpkey")),
         1..=LENGTH_MAX => Ok(length),
-        _ => Err(Refusal::invalid("otpkey", format!("a password may have at most {LENGTH_MAX} characters"))),
+        _ => Err(Refusal::invalid("otpkey", format!("the password must not exceed {LENGTH_MAX} characters"))),
     }
 }
 

@@ -1,7 +1,7 @@
 //! `remote`: OTPs verified by another server through LinOTP's HTTP API.
 //!
-//! Either the PIN is checked here and only the OTP is sent, or everything is sent and the other server checks the PIN
-//! as well. The other server prevents replays.
+//! If the PIN is checked locally, only the OTP is forwarded. Otherwise, the remote server receives and checks both.
+//! Replay protection is left to the remote server.
 //!
 //! If a URL contains a password, the URLs are encrypted in the otherwise unused seed field, and the password is masked
 //! in the token info.

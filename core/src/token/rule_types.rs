@@ -99,7 +99,7 @@ pub struct NewChallenge {
 pub enum ResponseMode {
     /// The request includes the transaction ID, and the entire input is treated as the OTP.
     ByTransaction,
-    /// While a challenge is open, any input other than the bare PIN is a response, including PIN plus OTP.
+    /// While a challenge is open, any input except the PIN on its own counts as a response, even PIN plus OTP.
     WhileOpen,
     /// PIN plus OTP is accepted at any time. The OTP alone is accepted if the request names the transaction.
     Anytime,
@@ -127,7 +127,6 @@ pub enum PhoneStatus {
     Refused,
     /// The client has sent the code that the phone shows.
     Code,
-    /// The client has sent an incorrect code.
     WrongCode,
 }
 
@@ -153,7 +152,6 @@ pub struct Proof {
 }
 
 impl Proof {
-    /// Creates a proof for the OTP at `counter`.
     #[must_use]
     pub const fn at(counter: u64) -> Self {
         Self {
@@ -173,7 +171,7 @@ impl Proof {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verification {
     Accepted(Proof),
-    /// The OTP is wrong, or is only the first of a resync pair.
+    /// The OTP is wrong, or it is the first of the two OTPs needed for a resync.
     Refused(ResyncUpdate),
     /// The remote server responded with a challenge.
     Challenged(NewChallenge),
@@ -183,7 +181,7 @@ pub enum Verification {
     /// Verification failed for a specific reason that should be recorded in the audit log.
     Rejected {
         reason: String,
-        /// Set if the device was provably cloned, which disables the token.
+        /// Whether the device is known to have been cloned, in which case the token is disabled.
         is_cloned: bool,
     },
 }

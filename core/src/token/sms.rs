@@ -1,7 +1,7 @@
 //! `sms`: an event-based OTP that the server sends by SMS.
 //!
-//! The server sends the OTP for the token's current counter. It is valid for a few minutes, even without its
-//! challenge, because stateless RADIUS clients send the PIN and OTP together.
+//! The server sends the OTP for the token's current counter. The OTP is valid for a few minutes and need not refer to
+//! its challenge, because stateless RADIUS clients send the PIN and OTP together.
 
 use std::collections::BTreeMap;
 

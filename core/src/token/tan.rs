@@ -42,7 +42,7 @@ impl TokenRules for Tan {
     /// Generates new codes, which replace any unused ones.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.provided.is_some() {
-            return Err(Refusal::invalid("otpkey", "recovery codes can only be generated").into());
+            return Err(Refusal::invalid("otpkey", "recovery codes cannot be set manually").into());
         }
         let mut codes: Vec<SecretText> = Vec::with_capacity(COUNT);
         while codes.len() < COUNT {
@@ -110,9 +110,9 @@ impl TokenRules for Tan {
 
     fn warning(&self, usage: &UsageV1) -> Option<String> {
         match self.codes_left(usage)? {
-            0 => Some("that was the last recovery code: get new ones".to_owned()),
-            1 => Some("one recovery code is left: get new ones".to_owned()),
-            left if left <= LOW_THRESHOLD => Some(format!("{left} recovery codes are left: get new ones")),
+            0 => Some("that was your last recovery code; generate new ones".to_owned()),
+            1 => Some("one recovery code left; generate new ones".to_owned()),
+            left if left <= LOW_THRESHOLD => Some(format!("{left} recovery codes left; generate new ones")),
             _ => None,
         }
     }

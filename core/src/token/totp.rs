@@ -83,7 +83,7 @@ impl TokenRules for Totp {
         Ok(found.map(|step| (step, clock.step)))
     }
 
-    /// Adds the time shift, as logins do. LinOTP subtracts it here.
+    /// Adds the time shift, to be consistent with logins. LinOTP subtracts it when listing OTPs.
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::from_attempt(attempt)?;
@@ -140,7 +140,7 @@ impl TokenRules for Totp {
         let old = stored_step(token).map_err(|error| Refusal::Other(error.to_string()))?.unwrap_or(30);
         let rescaled = u128::from(usage.next_counter) * u128::from(old) / u128::from(seconds);
         usage.next_counter = u64::try_from(rescaled).unwrap_or(u64::MAX);
-        // The resync state was measured in the old step length.
+        // Discard the resync state, which is based on the old step length.
         usage.auto_resync = None;
         token.info.insert("timeStep".into(), integer("timeStep", seconds)?);
         Ok(())
@@ -196,8 +196,8 @@ impl Clock {
     }
 }
 
-/// Handles an OTP outside the window. Accepts it if its time step closely follows that of the previous out-of-window
-/// OTP, no matter how long ago that OTP was submitted.
+/// Handles an OTP outside the window. It is accepted if its time step is shortly after that of the previous such OTP,
+/// regardless of how long ago that one was submitted.
 fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verification {
     // The search is centred on the end of the window already searched.
     let centre = clock.current.saturating_add(attempt.token.count_window.into());

@@ -266,8 +266,8 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Resul
     Ok(())
 }
 
-/// Verifies a response and returns its counter. Unparsable input gives the outer error, which does not count as a
-/// failed attempt.
+/// Verifies a response and returns its counter. The outer `Err` means that the input could not be parsed, which does
+/// not count as a failed attempt.
 fn verify_response(
     attempt: &Attempt<'_>,
     answered: AnsweredChallenge<'_>,

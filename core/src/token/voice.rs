@@ -42,7 +42,7 @@ impl TokenRules for Voice {
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let phone = non_blank(request.phone.as_deref()).ok_or(Refusal::MissingParameter(PHONE))?;
         if request.seed.provided.is_some() {
-            return Err(Refusal::invalid("otpkey", "the seed of a voice token is always generated").into());
+            return Err(Refusal::invalid("otpkey", "a voice token's seed cannot be set manually").into());
         }
         draft.seed = Some(seed::generate(&mut cx.random, SEED_BYTES));
         draft.token.digits =

@@ -78,11 +78,11 @@ impl TokenRules for Yubico {
     }
 
     fn resync(&self, _: &Attempt<'_>, _: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
-        Err(TokenError::Unusable("tokens of type yubico cannot be resynchronised"))
+        Err(TokenError::Unusable("Yubico tokens cannot be resynchronized"))
     }
 }
 
-/// Returns the OTP if it starts with the token's public ID, lowercased because Caps Lock affects Yubikeys.
+/// Returns the OTP if it starts with the token's public ID. It is lowercased in case Caps Lock was on.
 ///
 /// Malformed OTPs are rejected locally, because the server would not sign its reply to them.
 fn matching_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
@@ -120,9 +120,9 @@ fn decode_api_key(secret: &SecretText) -> Option<Zeroizing<Vec<u8>>> {
 
 /// Returns whether the server accepted the OTP, or `None` if the reply is inconclusive.
 ///
-/// The reply must be signed and match this request, and its status must concern the OTP (Yubico validation protocol
-/// 2.0). `REPLAYED_REQUEST` does not: another request with the same nonce got the answer. Yubico's server omits OTP and
-/// nonce for `BAD_OTP`, and old versions omit them for every status except `OK`.
+/// The reply must be signed, match this request and report on the OTP itself (Yubico validation protocol 2.0).
+/// `REPLAYED_REQUEST` is inconclusive: the result went to another request with the same nonce. Yubico's server omits
+/// the OTP and nonce for `BAD_OTP`, and old versions omit them for every status except `OK`.
 #[must_use]
 pub fn verdict(body: &str, otp: &str, nonce: &str, secret: &SecretText) -> Option<bool> {
     let key = decode_api_key(secret).filter(|key| !key.is_empty())?;

@@ -98,7 +98,7 @@ impl TokenRules for Yubikey {
         Ok(consecutive.then(|| Proof::at(second.counter)))
     }
 
-    /// Skips one whole session per OTP, because the key may have been plugged in again before each use.
+    /// Advances the session counter once per skipped OTP, because the key may have been reinserted before each use.
     fn invalidate_after_restore(
         &self,
         _: &TokenV1,
@@ -129,7 +129,7 @@ fn decode_otp(attempt: &Attempt<'_>, otp: &str) -> Result<Option<OtpPayload>, To
         Ok(key) => Zeroizing::new(key),
         Err(_) => return Err(TokenError::Unusable("the AES key is not 16 bytes long")),
     };
-    // Malformed text and a wrong checksum both just mean a wrong OTP.
+    // Treat malformed input or a bad checksum as a wrong OTP rather than an error.
     let Ok(token) = decrypt(&key, encrypted) else { return Ok(None) };
     let same_device = known_private_id(attempt).is_none_or(|known| {
         constant_time_eq(known.as_bytes(), HEXLOWER.encode(&token.private_id).as_bytes())

@@ -1,4 +1,4 @@
-//! An ordered map for a decision's reads and writes, which usually number a few but occasionally thousands.
+//! An ordered map for a decision's reads and writes. It usually has only a few entries but can grow to thousands.
 
 use std::collections::BTreeMap;
 

@@ -122,7 +122,7 @@ fn several_tokens_share_a_root_transaction() {
     let ids: Vec<&str> = challenges.iter().map(|token| token.transaction_id.as_str()).collect();
     assert_eq!(ids, [format!("{root}.01"), format!("{root}.02")]);
     assert_eq!(challenges[1].serial.as_str(), "B");
-    // A sub-transaction id refers to its root, and answering with either token closes both.
+    // A sub-transaction ID resolves to the root transaction, so answering with either token closes both challenges.
     assert!(run(&mut state, &answer_request("alice", RFC_OTPS[0], ids[0])).accepted);
     assert_eq!((state.usage("A").next_counter, state.usage("B").next_counter), (0, 1));
     let views: Vec<(String, bool, bool)> = status(&mut state, root)
@@ -176,7 +176,7 @@ fn unrelated_transaction_id_is_ignored() {
     assert!(run(&mut state, &answer_request("alice", OTPS[3], &transaction)).accepted);
 }
 
-/// Only a full-length id identifies a single challenge. Any other is treated as a root.
+/// Only a full-length ID identifies a single challenge. IDs of any other length are treated as root transaction IDs.
 #[test]
 fn truncated_transaction_ids_do_not_match() {
     let mut state = state(false);

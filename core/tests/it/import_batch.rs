@@ -151,7 +151,7 @@ fn email_domains_are_stripped_only_on_request() {
     assert!(state.token("B0").owner.is_none() && state.questions.is_empty());
 }
 
-/// The rows fail because the user might exist. Reimporting the file after the outage then assigns the token.
+/// The rows must fail because the user lookup is inconclusive. Reimporting after the outage assigns the token.
 #[test]
 fn unavailable_resolver_fails_rows_with_a_user() {
     let mut state = TestState::with_users();

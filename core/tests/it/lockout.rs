@@ -55,7 +55,7 @@ fn token_row(state: &mut TestState, serial: &str) -> TokenRow {
     state.run(&request).unwrap().rows.remove(0)
 }
 
-/// Returns the remaining lock time in seconds as listed, or `None` if the token is unlocked or locked until reset.
+/// Returns the remaining lock time from the token list, or `None` if the token is unlocked or locked until reset.
 fn remaining_lock_seconds(state: &mut TestState, serial: &str) -> Option<u64> {
     let now = state.now;
     token_row(state, serial).locked_until.map(|UnixMillis(end)| (end - now.0) / 1000)
@@ -194,7 +194,7 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(HOUR), "the next attempt repeats the lookup");
 }
 
-/// An invalid policy must not abort the request that locks the token, or the tenth guess could be repeated forever.
+/// An invalid policy must not abort the request that locks the token. Otherwise, the lock would never take effect.
 #[test]
 fn invalid_policy_does_not_allow_unlimited_guesses() {
     let mut state = state();
@@ -331,7 +331,7 @@ fn event() -> impl Strategy<Value = Event> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
-    /// With a first lock of 15 minutes: 10 guesses, then 3 after each of the six locks that end within a day.
+    /// If the first lock lasts 15 minutes, an attacker gets 10 guesses, plus 3 after each of the first day's six locks.
     #[test]
     fn guesses_are_bounded_and_locks_expire(
         events in proptest::collection::vec(event(), 1..150),

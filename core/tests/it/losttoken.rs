@@ -99,7 +99,7 @@ fn email_or_sms_token_replaces_the_lost_token() {
         let request = LostToken { kind: Some(kind.to_owned()), email, mobile, ..lost("A") };
         if expected.1.is_some() {
             let refused = state.run(&request).unwrap_err().to_string();
-            assert_eq!(refused, format!("there is no {kind} provider"));
+            assert_eq!(refused, format!("no {kind} provider is configured"));
             assert!(state.token("A").active, "a failed replacement leaves the token active");
             add_provider(&mut state, kind, "A");
         }

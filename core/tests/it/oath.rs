@@ -1,4 +1,4 @@
-//! Comparison with another implementation: `oathtool` of OATH Toolkit.
+//! Cross-checks OTPs against `oathtool` from OATH Toolkit.
 
 use std::process::Command;
 
@@ -10,7 +10,7 @@ const SEEDS: usize = 1000;
 /// The number of additional time steps for which `oathtool` prints an OTP.
 const EXTRA_STEPS: u64 = 9;
 
-/// Checks a thousand random seeds, spread over all combinations of hash, digits and time step, ten steps each.
+/// Checks ten time steps for each of 1,000 random seeds, covering every combination of hash, digits and step length.
 #[test]
 #[ignore = "servers: needs oathtool"]
 fn values_agree_with_oathtool() {

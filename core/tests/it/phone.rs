@@ -25,7 +25,7 @@ fn derive_key_and_nonce(shared: &[u8]) -> ([u8; 16], [u8; 16]) {
     (hash[..16].try_into().unwrap(), hash[16..].try_into().unwrap())
 }
 
-/// Encrypts a phone's key for the server in a pairing URL.
+/// Builds the response to a pairing URL by encrypting the phone's key to the server's public key.
 fn pairing_response(url: &str, inner: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
     let data = read(url, "pair");
     assert_eq!(data[0], 2, "version");
@@ -39,7 +39,6 @@ fn pairing_response(url: &str, inner: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
     BASE64URL_NOPAD.encode(&[&head[..], &point, &sealed].concat())
 }
 
-/// A phone that reads QR codes.
 pub(crate) struct QrPhone(pub(crate) [u8; 32]);
 
 impl QrPhone {

@@ -26,7 +26,6 @@ enum Event {
     Resync(i64),
     /// A resync with a previously accepted OTP and the one after it.
     ResyncWithUsed(usize),
-    /// Sets the fail counter to 0.
     ResetFailures,
     Enable,
     Disable,

@@ -1,5 +1,5 @@
-//! Reimporting a file between logins never revalidates an OTP or rewinds a counter. A forward token and its target
-//! never accept the same OTP.
+//! Reimporting a file between logins never makes a used OTP valid again or decreases a counter. An OTP is never
+//! accepted by both a forward token and its target.
 
 use proptest::prelude::*;
 use tessera_core::algo::HashAlgorithm;

@@ -57,7 +57,7 @@ pub(crate) fn enroll(state: &mut TestState, request: &Init) -> EnrolledToken {
     enrolled
 }
 
-/// Returns the standard test users, with token `A` assigned to alice.
+/// Returns a state with the standard test users and token `A` assigned to alice.
 pub(crate) fn alice_with_token() -> TestState {
     with_token(&init("A", SEED, "pin", "alice"))
 }
@@ -103,7 +103,7 @@ pub(crate) fn some(text: &str) -> Option<String> {
     Some(text.to_owned())
 }
 
-/// Returns the standard test users, with one token enrolled.
+/// Returns a state with the standard test users and one enrolled token.
 #[track_caller]
 pub(crate) fn with_token(request: &Init) -> TestState {
     let mut state = TestState::with_users();

@@ -118,7 +118,7 @@ fn logins_and_pins_match_in_any_unicode_normalization() {
     }
 }
 
-/// A database may hold both forms of a name for different users. They must not be confused.
+/// A database may contain two users whose names differ only in Unicode normalization. They must not be confused.
 #[test]
 fn name_shared_by_two_users_is_rejected() {
     let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
@@ -173,7 +173,7 @@ fn non_utf8_request_is_noted_in_the_audit_log() {
     }
 }
 
-/// Each lookup may be a directory search, so both run concurrently.
+/// Each lookup may require a directory search, so the two lookups run concurrently.
 #[test]
 fn only_accented_names_need_a_second_lookup() {
     for (login, questions) in [("alice ", 1), ("nobody", 1), ("corp\\nobody ", 1), ("m\u{fc}ller", 2)] {

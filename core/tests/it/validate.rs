@@ -430,7 +430,7 @@ fn check_by_serial_needs_a_password() {
     }
 }
 
-/// One request must not be tried against tokens of different owners.
+/// A single request must not be checked against tokens that belong to different users.
 #[test]
 fn serial_wildcard_may_only_match_one_owners_tokens() {
     let mut state = alice_with_token();

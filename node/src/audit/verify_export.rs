@@ -15,7 +15,7 @@ pub enum ExportVerifyError {
     /// The hash does not match the row's content and its predecessors.
     #[error("row {0} was changed")]
     Changed(u64),
-    #[error("row {0} is a signature by another key, or does not match the preceding rows")]
+    #[error("the signature in row {0} was made with a different key or does not match the preceding rows")]
     Seal(u64),
 }
 
@@ -31,7 +31,7 @@ pub struct ExportVerifier {
 }
 
 impl ExportVerifier {
-    /// Starts from the chain position stated in the export. The first signature confirms that position.
+    /// Creates a verifier at the chain position given in the export. The first signature authenticates that position.
     #[must_use]
     pub fn new(before: HistoryHead, key: PublicKey) -> Self {
         let recent = BTreeMap::from([(before.number, before.hash)]);
@@ -65,7 +65,7 @@ impl ExportVerifier {
         Ok(())
     }
 
-    /// Returns the last valid row.
+    /// Returns the number of the last valid row.
     #[must_use]
     pub const fn last(&self) -> u64 {
         self.last.number

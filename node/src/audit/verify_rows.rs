@@ -14,7 +14,7 @@ const READ_ROWS: usize = 256;
 /// the hash chain is checked.
 const SEGMENT_ROWS_MAX: usize = 20_000;
 
-/// Reads and verifies rows. Request them in ascending order, because rows up to the next signature are cached.
+/// Reads and verifies rows. It caches rows up to the next signature, so callers should read in ascending order.
 pub(super) struct RowVerifier<'a> {
     history: &'a HistoryReader,
     head: HistoryHead,
@@ -95,14 +95,13 @@ impl<'a> RowVerifier<'a> {
     }
 }
 
-/// An invalid signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AuditSignatureError {
     /// The signature was altered or made with another key.
-    #[error("row {0} is a signature that was not made with the key of this cluster")]
+    #[error("the signature in row {0} was not made with this cluster's key")]
     Forged(u64),
     /// The signature is genuine, but the preceding rows are not the ones that were signed.
-    #[error("row {0} is a signature that does not match the preceding rows")]
+    #[error("the signature in row {0} does not match the preceding rows")]
     RowMismatch(u64),
 }
 
@@ -157,7 +156,7 @@ fn check_seals(
                 check.error = Some(AuditSignatureError::Forged(row.number));
                 return Ok(check);
             }
-            // The signed row may have been removed since.
+            // The signed row may have been pruned in the meantime.
             let removed = seal.number < chain.anchor.number;
             if !removed && history.hash(seal.number)? != Some(seal.hash) {
                 check.error = Some(AuditSignatureError::RowMismatch(row.number));

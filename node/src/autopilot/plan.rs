@@ -10,7 +10,7 @@ use tessera_core::decide::cluster::node_registry::format_id_list;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{Member, PROMOTION_LAG};
 
-/// How long a voter in the preferred zone must be healthy before it is made leader, to avoid unstable sites.
+/// How long a voter in the preferred zone must be healthy before it is made leader. Guards against flapping sites.
 const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
 
 /// A member's health as seen by the leader.
@@ -18,7 +18,7 @@ const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
 pub(super) struct Health {
     /// How long the member has been reachable and caught up; `None` if it is unhealthy now.
     pub healthy_for: Option<Duration>,
-    /// `None` if the member is reachable.
+    /// How long the member has been unreachable, or `None` if it is reachable.
     pub unreachable_for: Option<Duration>,
     /// Number of log entries that the member is missing, if known.
     pub lag: Option<u64>,
@@ -36,7 +36,7 @@ pub(super) struct ClusterView {
     pub preferred_leaders: BTreeSet<u64>,
 }
 
-/// Set with `tessera config set autopilot.…`.
+/// The settings that are configured with `tessera config set autopilot.…`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct AutopilotSettings {
     /// How long a joining node must be healthy before it is promoted to voter.
@@ -105,7 +105,7 @@ pub(super) fn check_removal(
     let (need, have) = (rest.len() / 2 + 1, rest.len() - dead.len());
     let others = if dead.len() == 1 { "it" } else { "them" };
     Err(ChangeRefused(format!(
-        "removing node {node} would lose quorum: it would leave {} voting, of which {} not respond ({need} of {} \
+        "removing node {node} would lose quorum: the voters would be {}, of which {} not respond ({need} of {} \
          needed, {have} available). Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
         format_nodes(&rest),
         ids_with_verb(&dead),
@@ -201,7 +201,7 @@ impl Planner<'_> {
         candidates.min_by_key(|id| self.health(*id).lag.unwrap_or(u64::MAX))
     }
 
-    /// Adds a recorded member that Raft does not know about yet, or updates its address.
+    /// Adds a node from the `Nodes` record to the Raft membership, or updates its address there.
     fn admit(&self) -> Option<Step> {
         self.recorded_members().find_map(|(id, member)| {
             let address =

@@ -9,11 +9,11 @@ use tessera_raft::cluster::NodeStatus;
 pub enum ZoneWarning {
     /// The zone has at least half of the voters.
     #[error(
-        "zone {zone} has {voters} of {total} voters, so its loss breaks quorum; spread the voters over three zones"
+        "zone {zone} has {voters} of {total} voters, so losing it would break quorum; spread voters across three zones"
     )]
     CriticalZone { zone: String, voters: usize, total: usize },
     /// Leadership cannot move to the preferred zone.
-    #[error("autopilot.leader_zone is {zone}, but no voter has that node.zone")]
+    #[error("autopilot.leader_zone is {zone}, but no voter is in that zone (node.zone)")]
     NoVoterInLeaderZone { zone: String },
 }
 

@@ -54,7 +54,6 @@ pub enum BackupSecret {
     Key(BackupKey),
 }
 
-/// The content of a backup key file.
 pub struct BackupKey(pub(super) Zeroizing<[u8; 32]>);
 
 impl std::fmt::Debug for BackupKey {
@@ -76,7 +75,7 @@ const NO_COST: Cost = Cost { memory_kib: 0, passes: 0, lanes: 0 };
 pub enum ContainerError {
     #[error("cannot {action} the file")]
     Io {
-        /// `read` or `write`.
+        /// The operation that failed: `read` or `write`.
         action: &'static str,
         #[source]
         source: io::Error,

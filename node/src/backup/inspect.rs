@@ -31,7 +31,7 @@ impl BackupContents {
         for key in self.keys.iter().filter(|key| key.sealed > 0) {
             if !key.is_available {
                 return Err(BackupError::WrongKeys(format!(
-                    "the cluster key file lacks key {}, which is needed to decrypt secrets in the backup",
+                    "the cluster key file is missing key {}, which is needed to decrypt secrets in the backup",
                     key.id.0
                 )));
             }
@@ -100,7 +100,7 @@ pub fn inspect(
     Ok(BackupContents { keys: header.keys.iter().map(report).collect(), header, counts, included_keys })
 }
 
-/// Rejects keys that differ from those the archive was written with. Missing keys are allowed here.
+/// Checks that the given keys match the ones used to write the archive. A missing key is not an error here.
 fn check_keys(header: &ArchiveHeader, ring: &Keyring) -> Result<(), BackupError> {
     for key in &header.keys {
         let check_value = ring.check_value(KeyId(key.id));
@@ -108,7 +108,7 @@ fn check_keys(header: &ArchiveHeader, ring: &Keyring) -> Result<(), BackupError>
             !key.check.is_empty() && check_value.as_slice() != key.check.as_slice()
         }) {
             return Err(BackupError::WrongKeys(format!(
-                "key {} of the cluster key file does not match the backup: its check value is {}, expected {}",
+                "key {} in the cluster key file does not match the backup: its check value is {}, expected {}",
                 key.id,
                 hex(check_value.as_ref().map_or(&[], <[u8; 8]>::as_slice)),
                 hex(&key.check)

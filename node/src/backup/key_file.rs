@@ -13,7 +13,6 @@ use crate::file::{self, FileError};
 use crate::keys::from_hex;
 
 const FIRST_LINE: &str = "tessera-backup-key 1";
-/// Maximum size of a backup key file.
 const FILE_BYTES_MAX: u64 = 4096;
 
 /// An error reading or writing a backup key file. Never includes the file's contents.
@@ -47,7 +46,7 @@ impl BackupKey {
     pub fn create(path: &Path) -> Result<(), BackupKeyError> {
         let key: Zeroizing<[u8; 32]> = Zeroizing::new(entropy::bytes()?);
         let mut text = Zeroizing::new(String::with_capacity(256));
-        text.push_str("# Decrypts the backups that were made with it. Store it separately from them.\n");
+        text.push_str("# This key is needed to decrypt your backups. Store it separately from them.\n");
         text.push_str(FIRST_LINE);
         text.push('\n');
         for byte in key.iter() {

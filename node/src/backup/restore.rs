@@ -24,7 +24,7 @@ use crate::keys::{ClusterKeys, hex, is_missing};
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
     pub now: UnixMillis,
-    /// Number of OTPs to skip per token; time-based tokens skip to the present. `None` leaves all counters unchanged.
+    /// Number of OTPs to skip per token; TOTP tokens advance to the current time. `None` leaves counters unchanged.
     pub advance: Option<u64>,
 }
 

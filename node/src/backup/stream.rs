@@ -1,4 +1,4 @@
-//! The node's side of a backup: streams a pinned state in chunks.
+//! The server side of a backup, which streams a consistent snapshot of the state in chunks.
 
 use std::io::{self, Write};
 use std::time::Duration;
@@ -22,7 +22,7 @@ const BUFFERED_CHUNKS: usize = 4;
 /// A receiver that stalls for this long is dropped, to release the pinned state.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A stream of archive chunks. The reader detects truncation from an error or a missing trailer.
+/// A stream of archive chunks. If the stream is cut short, the reader sees an error or finds no trailer.
 pub type BackupStream = mpsc::Receiver<io::Result<Vec<u8>>>;
 
 #[derive(Debug, thiserror::Error)]

@@ -11,9 +11,7 @@ use crate::file;
 use crate::keys::ClusterKeys;
 use crate::tls;
 
-/// Larger password files are rejected.
 const PASSWORD_BYTES_MAX: u64 = 4096;
-/// Larger node id files are rejected.
 const NODE_ID_BYTES_MAX: u64 = 64;
 
 /// Reads a password from an owner-only file, stripping the trailing line break.
@@ -30,7 +28,7 @@ pub(super) fn password(path: &Path) -> Result<SecretText, String> {
 pub(super) fn node_id(path: &Path) -> Result<u64, String> {
     let content = file::read(path, NODE_ID_BYTES_MAX).map_err(|error| {
         let missing = error.kind() == std::io::ErrorKind::NotFound;
-        let hint = if missing { "; `tessera cluster provision` writes it" } else { "" };
+        let hint = if missing { "; create it with `tessera cluster provision`" } else { "" };
         format!("{}{hint}", error_chain(&error))
     })?;
     let text = std::str::from_utf8(&content).unwrap_or_default();

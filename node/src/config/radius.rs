@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use super::values::Reader;
 use super::wildcard_address;
 
-/// The `[radius]` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RadiusSection {
     /// The UDP listen address.

@@ -9,10 +9,9 @@ use tessera_core::secret::SecretText;
 use super::check_files;
 use crate::tls::TlsFiles;
 
-/// The `[node]` section.
 #[derive(Clone, Debug)]
 pub struct NodeSection {
-    /// Starts at 1 and is never reused within a cluster.
+    /// Node IDs start at 1 and are never reused within a cluster.
     pub id: u64,
     /// The file that the ID is read from, if any.
     pub id_file: Option<PathBuf>,
@@ -26,7 +25,6 @@ pub struct NodeSection {
     pub mail_template_dir: Option<PathBuf>,
 }
 
-/// The `[cluster]` section.
 #[derive(Clone, Debug)]
 pub struct ClusterSection {
     /// The cluster ID. Nodes from other clusters are rejected.
@@ -84,7 +82,6 @@ pub enum TimingProfile {
     Wan,
 }
 
-/// The `[http]` section.
 #[derive(Clone, Debug)]
 pub struct HttpSection {
     /// Listen address for clients.
@@ -93,7 +90,7 @@ pub struct HttpSection {
     pub url: String,
     /// Certificate chain and private key for HTTPS. If `None`, the node serves plain HTTP.
     pub tls: Option<HttpTls>,
-    /// Proxies whose `X-Forwarded-For` is trusted: addresses and networks.
+    /// Addresses and networks of the proxies whose `X-Forwarded-For` header is trusted.
     pub trusted_proxies: Vec<String>,
     /// Whether connections from trusted proxies begin with a PROXY protocol header.
     pub proxy_protocol: bool,
@@ -176,14 +173,12 @@ impl Default for LimitsSection {
     }
 }
 
-/// The `[admin]` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AdminSection {
     /// The login name and password of the initial administrator.
     pub first: Option<(String, SecretText)>,
 }
 
-/// The `[log]` section.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogSection {
     /// A level, or a list of `target=level`.
@@ -200,7 +195,6 @@ impl Default for LogSection {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogFormat {
-    /// Human-readable.
     Text,
     /// One JSON object per line.
     Json,

@@ -152,7 +152,7 @@ fn environment_overrides_file() {
         ("TESSERA_ADMIN_USER", "root"),
         ("TESSERA_ADMIN_PASSWORD", "geheim"),
         ("TESSERA_MEMBERS", "[{id = 7, cluster = \"otp1.example.com:7580\", http = \"http://otp1:7480\"}]"),
-        // Container platforms set such variables.
+        // Container platforms inject variables like this one.
         ("TESSERA_PORT_7480_TCP", "tcp://10.0.0.1:7480"),
         ("TESSERA_URL", "http://127.0.0.1"),
     ];

@@ -29,7 +29,6 @@ pub(super) enum ValueType {
 pub enum Origin {
     /// A 1-based line in the file.
     Line(usize),
-    /// An environment variable.
     Environment(String),
     /// The value was not set.
     Absent,

@@ -31,7 +31,7 @@ pub enum Fatal {
     WrongKeys,
     /// Some secrets are encrypted with a key that this node does not have.
     #[error(
-        "the cluster key file lacks a key that is still needed to decrypt secrets: copy the file from another node"
+        "the cluster key file is missing a key that is still needed to decrypt secrets: copy the file from another node"
     )]
     MissingKeys,
     /// Replication has stopped permanently: the disk failed, or an invariant is broken.
@@ -58,7 +58,7 @@ pub enum NotReady {
     /// The node is still a learner.
     #[error("the node is catching up with the cluster and is not a voter yet")]
     NotVoter,
-    /// No leader is known or about to be elected, or the leader has lost its quorum.
+    /// There is no known leader and no election in progress, or the leader has lost its quorum.
     #[error("no leader with a quorum is known")]
     NoLeader,
     #[error("a write to the node's disk has stalled")]

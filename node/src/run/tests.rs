@@ -294,7 +294,7 @@ async fn resolver_timeout_is_audited_as_unavailable() {
     }
 }
 
-/// Needs an answer from either of two servers. The first one is down.
+/// A request that needs an answer from either of two servers, the first of which is down.
 struct EitherServer;
 
 impl Request for EitherServer {

@@ -24,7 +24,7 @@ pub struct RequestLogContext {
 }
 
 impl RequestLogContext {
-    /// Runs `work` with this as the current request.
+    /// Runs `work` with `self` as the current request context.
     pub fn scope<F: Future>(self, work: F) -> TaskLocalFuture<Self, F> {
         CURRENT_REQUEST.scope(self, work)
     }

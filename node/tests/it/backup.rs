@@ -190,7 +190,7 @@ fn nothing_is_written_if_keys_do_not_match() {
     keys.remove(KeyId(1)).unwrap();
     keys.replace(&config.cluster.key_file).unwrap();
     let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
-    assert!(matches!(&error, BackupError::WrongKeys(text) if text.contains("lacks key 1")), "{error}");
+    assert!(matches!(&error, BackupError::WrongKeys(text) if text.contains("is missing key 1")), "{error}");
     assert!(!config.node.data_dir.exists());
 }
 

@@ -12,7 +12,7 @@ use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};
 /// A generous timeout for all waits and requests, so that a broken test fails instead of hanging.
 pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Starts a node whose requests do not time out on a busy machine.
+/// Starts a node with a long request timeout, so that the tests also pass on a busy machine.
 pub(crate) async fn start(mut config: NodeConfig) -> Result<Node, StartError> {
     config.cluster.commit_timeout = TEST_TIMEOUT;
     Node::start(config).await

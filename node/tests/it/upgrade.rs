@@ -1,4 +1,4 @@
-//! Opening data stored by an earlier version.
+//! Tests that a node can open data stored by an earlier version.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -30,7 +30,6 @@ use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
 /// The policy `elsewhere` has the same password in its `forward_server`.
 const LEVEL_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1.tar.gz");
 
-/// The password in the URLs.
 const URL_PASSWORD: &str = "rot13";
 
 fn unpack(dir: &Path) {

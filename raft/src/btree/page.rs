@@ -70,7 +70,7 @@ pub(super) fn entry_range(page: &[u8], key: &[u8]) -> Range<usize> {
     }
 }
 
-/// Returns a copy of the page with `range` replaced by `entry`, or removed.
+/// Returns a copy of the page in which `range` is replaced by `entry`, or removed if `entry` is `None`.
 fn splice(page: &[u8], range: Range<usize>, entry: Option<Entry<'_>>) -> Vec<u8> {
     let extra = entry.map_or(0, |(key, value)| entry_length(key, value));
     let mut changed = Vec::with_capacity(page.len() + extra);
@@ -103,7 +103,7 @@ fn split(page: &mut Vec<u8>, min_offset: usize) -> Option<(Separator, Page)> {
     Some((first, next))
 }
 
-/// The entries of a page.
+/// An iterator over the entries of a page.
 #[derive(Clone, Copy)]
 pub(super) struct Entries<'a>(pub(super) &'a [u8]);
 

@@ -55,7 +55,7 @@ impl Store {
         self.inner.identity.is_founder()
     }
 
-    /// Returns true if a cluster that has not admitted this data directory treats this node as a member.
+    /// Returns true if some cluster treats this node as a member without having admitted its data directory.
     #[must_use]
     pub fn is_claimed_by_other_cluster(&self) -> bool {
         self.inner.identity.is_claimed()

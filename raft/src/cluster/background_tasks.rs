@@ -23,11 +23,11 @@ use crate::{divergence_check, fault_injection, history_repair};
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 /// Shorter interval used until the cluster time is known, because requests are blocked until then.
 const INITIAL_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
-/// How far the replicated time may be ahead of the cluster time before it is rewound. A smaller gap soon closes.
+/// The replicated time is rewound if it leads the cluster time by more than this. A smaller gap closes on its own.
 const MAX_AHEAD_MS: u64 = 2000;
 const MEMBERSHIP_RETRY_DELAY: Duration = Duration::from_secs(1);
 const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Maximum delay, derived from the node ID, that keeps nodes from building snapshots at the same time.
+/// Upper bound on the per-node snapshot delay, which keeps nodes from all building snapshots at the same time.
 const SNAPSHOT_STAGGER: Duration = Duration::from_secs(20);
 
 /// Spawns the tasks on the current runtime. They must not hold the `Store`, because dropping it is what stops them.

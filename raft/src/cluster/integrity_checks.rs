@@ -44,8 +44,8 @@ impl Store {
         self.inner.divergence.checkpoints.local_digests()
     }
 
-    /// Returns the highest format level that all members support, if it is above the active level and all members are
-    /// reachable.
+    /// Returns the highest format level that all members support. Returns `None` if that level is not above the active
+    /// one, or if any member is unreachable.
     pub async fn available_format_upgrade(&self) -> Option<u32> {
         let lowest = self.cluster_status().await.iter().map(|node| node.supported_level).min()?;
         (lowest > self.status().format_level).then_some(lowest)

@@ -51,7 +51,7 @@ pub enum OpenError {
     Listen { address: SocketAddr, source: io::Error },
     /// The disk is too full to start: the node would stop at its first write.
     #[error(
-        "the disk holding {} is full ({free} bytes free); no data was lost, so free up space and \
+        "the disk holding {} is full ({free} bytes free); no data was lost; free up space and \
          restart the node", path.display()
     )]
     DiskFull { path: PathBuf, free: u64 },
@@ -135,7 +135,7 @@ fn raft_config(config: &StoreConfig) -> Result<Arc<Config>, OpenError> {
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: fault_injection::keep_entries().unwrap_or(config.snapshot.keep_entries),
         replication_lag_threshold: config.snapshot.keep_entries.max(1),
-        // `ElectionDriver` starts elections instead, after a pre-vote.
+        // Disable openraft's election timer. `ElectionDriver` starts elections after a successful pre-vote.
         enable_elect: false,
         enable_heartbeat: false,
         ..Config::default()

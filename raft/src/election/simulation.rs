@@ -47,7 +47,7 @@ enum Step {
     ChangeVoters(Vec<NodeId>),
 }
 
-/// Generates a step and the delay after it in milliseconds, usually short enough to interrupt the step.
+/// Generates a step and the delay that follows it, in milliseconds. Most delays end before the step has completed.
 fn step() -> impl Strategy<Value = (Step, u64)> {
     let node = || 1..=5_u64;
     let target = || prop_oneof![Just(Target::Leader), node().prop_map(Target::Node)];

@@ -3,9 +3,9 @@
 //! Consecutive rows are packed into blocks, because sled's overhead is per key. Each row is stored as
 //! `hash (32 bytes) | length u32 | row`.
 //!
-//! A block is split into parts below 4 KiB, because sled moves larger values to blob files that it never syncs. Only a
-//! block with a single oversized row has several parts. The key is `first row number u64 | part u16`, big-endian. The
-//! value of part 0 is prefixed with `part count u16`.
+//! Blocks are stored in parts smaller than 4 KiB, because sled moves larger values to blob files that it never syncs.
+//! A block needs more than one part only if it consists of a single oversized row. The key is
+//! `first row number u64 | part u16`, big-endian. The value of part 0 is prefixed with `part count u16`.
 
 use super::{ChainedRow, HistoryError};
 

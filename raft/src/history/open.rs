@@ -142,7 +142,7 @@ fn is_corruption(error: &HistoryError) -> bool {
     }
 }
 
-/// Renames a corrupt directory to the first unused name.
+/// Moves a corrupt directory out of the way, under a name that is not yet taken.
 fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
     let name = dir.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let free =
@@ -166,7 +166,7 @@ fn compaction_paths(dir: &Path) -> (PathBuf, PathBuf) {
     (dir.with_extension("new"), dir.with_extension("old"))
 }
 
-/// Recovers from a crash during the swap. The old database is kept until the new one opens successfully.
+/// Recovers from a crash while switching to a compacted database. The old one is kept until the new one opens.
 fn recover_compaction(dir: &Path) -> Result<(), HistoryError> {
     let (new, old) = compaction_paths(dir);
     if old.exists() {

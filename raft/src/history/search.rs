@@ -24,7 +24,7 @@ pub struct SearchResult {
 
 /// A condition compiled for one segment.
 enum CompiledCondition<'a> {
-    /// Whether each dictionary value matches, followed by each row's dictionary ID.
+    /// Holds the match result for each dictionary value, and the dictionary ID of each row.
     Text(Vec<bool>, &'a [u16]),
     Number(&'a Condition, Option<u64>),
     Date(DateMatcher<'a>),

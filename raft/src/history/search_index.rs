@@ -81,7 +81,7 @@ pub(super) struct Segment {
     hash: ChainHash,
     pub(super) times: Vec<u64>,
     pub(super) kinds: Vec<u8>,
-    /// In the order of [`TEXT_COLUMNS`].
+    /// The text columns, in the same order as [`TEXT_COLUMNS`].
     columns: Vec<TextColumn>,
 }
 
@@ -282,7 +282,6 @@ impl Index {
         Ok(())
     }
 
-    /// Calls `f` with the given segment.
     pub(super) fn with_segment<T>(
         &self,
         number: u64,

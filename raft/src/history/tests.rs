@@ -24,7 +24,7 @@ fn history_with_rows(count: u64) -> (tempfile::TempDir, History) {
     (dir, history)
 }
 
-/// Expected hash of zeros, row number and row: `(head -c 39 /dev/zero; printf '\001row 1') | openssl dgst -sha256`.
+/// The expected hash was computed with `(head -c 39 /dev/zero; printf '\001row 1') | openssl dgst -sha256`.
 #[test]
 fn first_hash_matches_openssl() {
     let expected = "ba9309d51cd521d53a810a9374b9860d75d607c9956fa412edb7d4b8bdd0b95c";

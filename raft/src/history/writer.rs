@@ -23,7 +23,7 @@ pub(super) struct Writer {
     pub(super) requests: Receiver<Request>,
     pub(super) unflushed: bool,
     pub(super) flushed_at: Instant,
-    /// The last stored row. Appending directly after it skips the database lookups for duplicates and later rows.
+    /// The last stored row. A row that directly follows it can be appended without any database lookups.
     pub(super) tail: HistoryHead,
     /// Blocks that start before this row are pending deletion.
     pub(super) remove_below: u64,

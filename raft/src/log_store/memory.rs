@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Clones share the log, so a clone survives the crash of its node.
+/// All clones share the same log, so a test can keep one to preserve the log across a simulated crash.
 #[derive(Clone)]
 pub(crate) struct MemoryLog {
     pub(crate) reader: LogReader,

@@ -17,7 +17,7 @@ pub struct SnapshotReader {
     pub(super) file: SnapshotFile,
     input: BufReader<File>,
     footer: Footer,
-    /// Unread bytes in the block area.
+    /// Number of bytes left to read before the footer.
     remaining: u64,
     blocks: u64,
     counter: SectionCounts,

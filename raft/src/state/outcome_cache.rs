@@ -18,7 +18,7 @@ pub struct Session {
     /// Outcomes below this sequence number have been discarded.
     pub floor: u64,
     /// Cached outcomes, sorted by sequence number. There are typically a few dozen, added and removed in FIFO order, so
-    /// copying a queue once per log entry is cheaper than a tree.
+    /// copying the queue once per log entry is cheaper than maintaining a persistent tree.
     pub outcomes: Arc<VecDeque<(u64, Outcome)>>,
     /// Replicated time of the last transaction.
     pub last_used: UnixMillis,

@@ -65,7 +65,7 @@ impl EncodedRecord<'_> {
     }
 }
 
-/// Unwraps a codec result for data that this process produced, which can fail only on memory corruption.
+/// Unwraps the result of encoding or decoding this process's own data. Only memory corruption can make that fail.
 #[expect(
     clippy::panic,
     reason = "memory is corrupt, and treating the record as absent could allow OTP replay"
@@ -100,7 +100,7 @@ thread_local! {
     static SCRATCH_BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-/// An encoded key. Reuses a thread-local buffer to avoid allocating for each of a login's roughly thirty lookups.
+/// An encoded key. A login does about 30 lookups, so a thread-local buffer is reused to avoid allocations.
 struct KeyBuf(Vec<u8>);
 
 impl KeyBuf {

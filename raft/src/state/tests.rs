@@ -79,7 +79,7 @@ fn any_write() -> impl Strategy<Value = (Key, Option<Record>)> {
 pub(crate) struct Decision {
     session: u64,
     sequence: u64,
-    /// Staleness of the transaction's reads, measured in commands.
+    /// How many commands behind the current state the transaction's reads are.
     staleness: usize,
     reads: Vec<Key>,
     indexes: Vec<IndexKey>,

@@ -110,7 +110,7 @@ impl Peers {
         }
     }
 
-    /// Adds the header and the leader's quorum and round-trip measurements.
+    /// Adds the header to a request, along with the time since the last quorum contact and the round-trip time.
     pub(super) fn with_metadata(
         &self,
         target: NodeId,
@@ -171,7 +171,7 @@ impl Peers {
         }
     }
 
-    /// Flags outgoing vote requests as a transfer from the leader with `previous_vote`. `None` clears the flag.
+    /// Marks outgoing vote requests as part of a leadership transfer, given the old leader's vote. `None` ends this.
     pub(crate) fn set_transfer_source(&self, previous_vote: Option<Vote>) {
         *locked(&self.transfer_source) = previous_vote;
     }

@@ -28,7 +28,7 @@ use crate::{codec, proto};
 const QUEUE_CAPACITY: usize = 4096;
 /// Size limit for a batch of requests or responses.
 pub(crate) const MESSAGE_BYTES: usize = 256 * 1024;
-/// Count limit for a batch of requests or responses.
+/// Maximum number of requests or responses in one batch.
 pub(crate) const MAX_ITEMS_PER_MESSAGE: usize = 1024;
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -45,7 +45,7 @@ type Pending = BTreeMap<u64, oneshot::Sender<Reply>>;
 struct LeaderLink {
     leader: NodeId,
     requests: Writer<proto::ForwardRequest>,
-    /// `None` once the stream is closed.
+    /// The requests that are awaiting a reply, or `None` once the stream is closed.
     pending: Mutex<Option<Pending>>,
     next_id: AtomicU64,
 }
@@ -111,7 +111,7 @@ pub(crate) struct Forwarder {
     pub(crate) counters: ForwardCounters,
 }
 
-/// Commands sent to the leader, by result.
+/// Counts the commands forwarded to the leader, grouped by result.
 #[derive(Debug, Default)]
 pub(crate) struct ForwardCounters {
     pub(crate) answered: AtomicU64,

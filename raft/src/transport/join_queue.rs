@@ -24,7 +24,6 @@ pub struct JoinRequest {
     pub node: NodeId,
     /// The random ID of the node's data directory.
     pub incarnation: RandomId,
-    /// The join token, if any.
     pub token: Option<SecretText>,
     /// The node's advertised addresses.
     pub member: Member,

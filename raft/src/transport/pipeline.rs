@@ -33,7 +33,7 @@ use crate::mutex::locked;
 use crate::proto::{self, append_reply};
 use crate::round_trip::IN_FLIGHT_MAX;
 
-/// Commit index updates sent this soon after a regular request do not ask for a response.
+/// A commit index update does not ask for a response if it is sent within this time after a regular request.
 const COMMIT_NOTICE_WINDOW: Duration = Duration::from_millis(10);
 /// Maximum number of requests in flight. Allows one heartbeat or commit update per entry.
 const MAX_IN_FLIGHT_REQUESTS: usize = 2 * IN_FLIGHT_MAX as usize;
@@ -113,7 +113,7 @@ impl Outgoing {
 /// The leader's end of the stream to one member.
 pub(super) struct Pipeline {
     outgoing: Arc<Mutex<Outgoing>>,
-    /// The last entry that the member has confirmed. Closed when the stream has ended.
+    /// The last entry that the follower has acknowledged. The channel is closed when the stream ends.
     matched: watch::Receiver<Option<proto::LogId>>,
     reader: AbortHandle,
 }

@@ -118,12 +118,12 @@ impl Connection {
     }
 }
 
-/// Truncates the request before an uncommitted membership entry in which the target is not a voter. If entries were
-/// withheld, returns the response to give openraft instead of `Success`.
+/// Withholds an uncommitted membership entry, and all later entries, if it does not list the target as a voter. In
+/// that case, returns the response to give openraft instead of `Success`.
 ///
-/// If the entry reached only a voter that it removes, that node would have the longest log and deny votes that the
-/// others still need, yet openraft would not let it campaign (Ongaro, "Consensus: Bridging Theory and Practice",
-/// 4.2.2). The commit does not depend on the target, so it receives the entry afterwards.
+/// If only the voter being removed received the entry, it would have the longest log and refuse to vote for the others.
+/// But openraft would not let it campaign either (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2). The entry
+/// can be committed without the target, which receives it afterwards.
 pub(crate) fn withhold_membership(
     log: &LogReader,
     target: NodeId,

@@ -26,7 +26,7 @@ pub(super) struct HighWaterMark {
     pub(super) node: u64,
     /// Sequence number of the last record; 0 before the first.
     pub(super) sequence: u64,
-    /// Term and index of the last entry, purged or not.
+    /// Term and index of the last entry, even if it has been purged.
     pub(super) last: Option<(u64, u64)>,
     pub(super) vote: Option<VoteRecord>,
 }

@@ -4,9 +4,9 @@
 //! term u64 | node u64 | kind u8 | body`.
 //! The checksum covers all other fields, so a misplaced record or a corrupt length is detected.
 //!
-//! *Sequence* numbers all records consecutively, independently of the Raft index. *Index in write* is the record's
-//! position within a single write. Together they distinguish a torn write, where the records after the bad one belong
-//! to the same final write, from corruption, where a later write proves that the bad one had been synced.
+//! `sequence` counts all records, independently of the Raft index. `index in write` is the record's position within one
+//! write. Recovery uses both to classify a bad record. If all following records belong to the same write, that write
+//! was torn. If a later write follows, the bad record had already been synced, so the log is corrupt.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub const MAX_RECORD_BODY: usize = 64 * 1024 * 1024;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct VoteRecord {
     pub term: u64,
-    /// Node voted for.
+    /// The candidate that this node voted for.
     pub node: u64,
     /// Whether a quorum has granted the vote.
     pub committed: bool,
@@ -41,7 +41,6 @@ pub enum EntryKind {
     Membership,
 }
 
-/// An entry of the Raft log.
 #[derive(Clone, PartialEq, Eq)]
 pub struct EntryRecord {
     pub position: LogPosition,
@@ -58,7 +57,6 @@ impl fmt::Debug for EntryRecord {
     }
 }
 
-/// One record of the write-ahead log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Record {
     /// An entry was appended.
@@ -78,7 +76,6 @@ pub enum Record {
 pub struct DecodedRecord {
     pub record: Record,
     pub sequence: u64,
-    /// The record's position within its write.
     pub index_in_write: u32,
     /// Encoded size in bytes.
     pub len: usize,

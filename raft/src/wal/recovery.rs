@@ -37,9 +37,9 @@ pub enum OpenError {
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum Corruption {
     /// An invalid record that cannot be explained by a torn write.
-    #[error("{error}, but record {later} from a later write follows it")]
+    #[error("{error} (not a torn write: record {later} was written afterwards)")]
     BadRecord { error: RecordError, later: u64 },
-    #[error("{0}, but a newer segment exists")]
+    #[error("{0} (not a torn write: a newer segment exists)")]
     BadRecordInSealedSegment(RecordError),
     /// A record this version cannot read.
     #[error("{0}")]
@@ -84,7 +84,7 @@ pub struct LogContents {
     pub vote: Option<VoteRecord>,
     /// The last entry purged after a snapshot.
     pub purged: Option<LogPosition>,
-    /// Highest entry known to be committed and present.
+    /// The last entry in the log that is known to be committed.
     pub committed: Option<LogPosition>,
     /// Bytes discarded from a torn, unacknowledged write.
     pub torn_bytes: u64,

@@ -104,7 +104,7 @@ pub(super) struct ActiveSegment {
     filled: u64,
 }
 
-/// The open file handles for a new segment. Acquiring them does not modify the log.
+/// The file handles needed to create a new segment. Opening them does not modify the log.
 #[derive(Debug)]
 pub(super) struct PendingSegment {
     path: PathBuf,

@@ -323,8 +323,8 @@ fn expect_corruption(dir: &Path) -> Corruption {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// If a truncated final write was never acknowledged, recovery keeps its intact entries. Otherwise recovery fails.
-    /// Trailing zeros make no difference.
+    /// Truncates the last write. If it was never acknowledged, recovery must keep its intact entries. If it was,
+    /// recovery must fail. Trailing zeros make no difference.
     #[test]
     fn any_prefix_of_the_last_write_is_a_torn_tail(cut_at in any::<prop::sample::Index>(), zeros in any::<bool>()) {
         let dir = tempfile::tempdir().unwrap();

@@ -48,7 +48,7 @@ impl DiskActivity {
         latency_allowance(self.last_write_duration())
     }
 
-    /// Estimates when the leader or candidate that triggered the last write will finish its own writes.
+    /// Estimates when the leader or candidate that caused this node's last write will have finished writing too.
     pub(crate) fn busy_until(&self) -> Option<Instant> {
         let writes = *locked(&self.0);
         match writes.running_since {

@@ -1,4 +1,4 @@
-//! Catch-up after a long outage.
+//! Tests that a node catches up after a long outage.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A deposed leader with entries that it has not yet replicated to one follower.
+//! Tests a leader that is deposed before it has replicated all its entries to a follower.
 //!
 //! openraft's replication task outlives the leadership and retries once after its backoff, even if the log has changed.
 

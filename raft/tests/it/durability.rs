@@ -225,8 +225,8 @@ fn nothing_acknowledged_is_lost_by_kill_9() {
     assert!(model.purged.is_some() && model.vote.is_some() && !model.entries.is_empty());
 }
 
-/// Builds a log through several kill rounds and returns its model. The newest segment is large enough for corruption to
-/// hit records rather than the header.
+/// Builds a log by killing the writer several times, and returns its expected contents. The newest segment is large
+/// enough that random corruption hits the records rather than the header.
 fn crashed_log(dir: &Path) -> Model {
     let mut model = Model::default();
     for seed in 100.. {

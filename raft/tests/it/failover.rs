@@ -145,8 +145,8 @@ async fn leader_without_quorum_reports_it_and_commits_nothing() {
     commit_with_retry(&leader, &set("t", 1)).await;
     let others = nodes.kill_all_but(leader_id).await;
     wait_until("the leader detects quorum loss", || !leader.status().quorum).await;
-    // The outcome may be unknown if the entry was proposed before the quorum loss was detected, but it is never a
-    // success.
+    // The commit must not succeed. Its outcome may be unknown, if the entry was proposed before the leader noticed
+    // the loss of quorum.
     let result = leader.commit(set("t", 2)).await;
     assert!(matches!(result, Err(CommitError::Unavailable | CommitError::OutcomeUnknown)), "{result:?}");
     assert!(matches!(leader.barrier().await, Err(CommitError::Unavailable)));

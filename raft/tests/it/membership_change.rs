@@ -1,4 +1,4 @@
-//! Membership changes that a node misses or a leader crash interrupts. A connected quorum must still elect a leader.
+//! Tests that a quorum can still elect a leader after a node misses a membership change, or a crash interrupts one.
 
 use std::time::Duration;
 

@@ -21,7 +21,7 @@ const CLUSTER: ClusterId = ClusterId(1);
 /// Adapts the log store for the suite.
 ///
 /// `get_initial_state_membership_from_log_and_sm` appends an entry at an index that has just been purged. The store
-/// rejects that as a gap, so this wrapper drops the entry, which is equivalent.
+/// would reject that as a gap, so this wrapper drops the entry. The resulting log is the same.
 struct SuiteLog(LogStore);
 
 impl RaftLogReader<TypeConfig> for SuiteLog {

@@ -43,7 +43,7 @@ pub(crate) fn quick_elections(config: &mut StoreConfig) {
     config.timing = QUICK_TIMING;
 }
 
-/// Opens a store; waits while its previous instance still holds the address or the log.
+/// Opens a store, waiting until the previous instance has released the address and the log.
 pub(crate) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
     let deadline = Instant::now() + TEST_TIMEOUT;
     loop {

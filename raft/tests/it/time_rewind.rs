@@ -1,4 +1,4 @@
-//! Rewinding the replicated state's time when it is in the future.
+//! Tests that the replicated time is rewound if it is in the future.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 

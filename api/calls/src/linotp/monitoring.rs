@@ -1,5 +1,5 @@
-//! `/monitoring`: statistics for monitoring systems. Each method requires the action of the same name in scope
-//! `monitoring`.
+//! `/monitoring`: statistics for monitoring systems. Each endpoint requires the policy action of the same name in the
+//! `monitoring` scope.
 
 use std::collections::BTreeMap;
 
@@ -75,6 +75,7 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Config")]
 struct Config {
     /// Whether this node's configuration is up to date. The node catches up before replying.
     sync: bool,

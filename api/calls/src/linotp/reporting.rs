@@ -1,4 +1,4 @@
-//! `/reporting`: token counts over time. Each method requires the action of the same name in scope `reporting.access`.
+//! `/reporting`: token counts over time. Each endpoint requires the matching action in the `reporting.access` scope.
 
 pub(crate) mod list;
 
@@ -82,6 +82,7 @@ struct RealmPeriod {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Span")]
 struct Span {
     from: String,
     to: String,
@@ -131,7 +132,7 @@ pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
     delete(&call, &DELETE_ALL, UnixMillis(u64::MAX)).await
 }
 
-pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports before a given date.", &[value::<u64>()])
+pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a date.", &[value::<u64>()])
     .takes(&[&[required("date", Text, "earliest date to keep, `YYYY-MM-DD`"), REALMS, STATUS]]);
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {

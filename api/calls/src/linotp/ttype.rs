@@ -38,11 +38,13 @@ pub(crate) const PUSH: Doc = Doc::new(
 .takes(&[PARAMS]);
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Paired")]
 struct Paired {
     public_key: String,
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Code")]
 struct Code {
     display_code: String,
     message: &'static str,

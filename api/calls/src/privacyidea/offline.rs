@@ -19,7 +19,7 @@ use super::{ENVELOPE, envelope, error, merge, normalize};
 /// The number of hashing rounds, matching privacyIDEA's default.
 const ROUNDS: u32 = 6549;
 
-pub(crate) const REFILL: Doc = Doc::new("Replaces the codes that a device has used offline.", ENVELOPE)
+pub(crate) const REFILL: Doc = Doc::new("Refills a device's supply of offline codes.", ENVELOPE)
     .takes(&[
         ONE_SERIAL,
         &[

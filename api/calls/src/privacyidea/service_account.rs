@@ -19,7 +19,7 @@ use crate::linotp::admin::init::qr_url;
 use crate::linotp::admin::login::sign_in;
 use crate::linotp::token_rows::list_tokens;
 
-/// Large enough because plugins list only one user's tokens at a time.
+/// One page of this size is enough, because plugins list only one user's tokens at a time.
 const PAGE_SIZE: u32 = 100;
 
 fn success(call: &Call, value: &Value, detail: &Value) -> Reply {

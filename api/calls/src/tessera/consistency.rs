@@ -29,6 +29,7 @@ struct Checkpoint {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "States")]
 struct States {
     node: u64,
     /// Index of the last entry applied.
@@ -78,7 +79,7 @@ struct Comparison {
 pub(crate) const COMPARE: Doc = Doc::new("Compares state across all nodes.", &[value::<Comparison>()])
     .takes(&[&[optional("limit", Number, "seconds to wait for slow nodes")]]);
 
-/// Creates a checkpoint and compares all nodes' states at it, waiting up to `limit` seconds.
+/// Creates a checkpoint and compares the state of all nodes at that point. Waits up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let limit = number_param(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT);
@@ -108,6 +109,7 @@ struct ChainPosition {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Fault")]
 struct Fault {
     row: u64,
     text: String,
@@ -176,7 +178,7 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit log.", &[value::<bool>()]);
 
-/// Signs immediately instead of waiting up to a minute for the leader, and returns once this node has the signature.
+/// Signs the audit log now, which the leader otherwise does within a minute. Returns once this node has the signature.
 ///
 /// Read permission is enough, because nothing is written unless there are unsigned rows.
 pub(crate) async fn sign(call: Call) -> Result<Reply, Failure> {

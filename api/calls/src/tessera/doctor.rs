@@ -25,7 +25,7 @@ struct DoctorFinding {
 struct DoctorReport {
     /// True if there are no serious findings.
     ok: bool,
-    /// Serious findings first.
+    /// The findings, with serious ones listed first.
     findings: Vec<DoctorFinding>,
 }
 

@@ -18,7 +18,7 @@ use super::session::revalidate;
 /// Cache capacity. When it is exceeded, all sessions are revalidated.
 const SESSIONS_MAX: usize = 10_000;
 
-/// Caches when a resolver last confirmed each session.
+/// Records when each session was last checked against its resolver.
 #[derive(Debug)]
 pub struct RevalidationCache {
     ttl: Duration,

@@ -1,8 +1,8 @@
 //! Administrator session cookies.
 //!
-//! Each session is stored under two pairs of names. The common names are LinOTP's, which clients expect. Browsers
-//! ignore the port when sending cookies, so two clusters on one host would overwrite each other's. Each cluster
-//! therefore also uses its own names, and reads those first.
+//! Each session is stored twice: under LinOTP's cookie names (the "common" names), which clients expect, and under
+//! cluster-specific names, which are read first. Browsers ignore the port when sending cookies, so with only the common
+//! names, two clusters on one host would overwrite each other's sessions.
 
 use http::HeaderMap;
 use http::header::{COOKIE, HeaderValue, SET_COOKIE};
@@ -10,7 +10,6 @@ use tessera_core::secret::hmac_sha256;
 
 use crate::reply::Reply;
 
-/// Carries the session token.
 const SESSION_COOKIE_NAME: &str = "access_token_cookie";
 /// Carries the CSRF token. Readable by page scripts.
 const CSRF: &str = "csrf_access_token";

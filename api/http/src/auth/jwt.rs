@@ -22,7 +22,7 @@ pub struct Subject {
     pub username: String,
     /// The administrator realm.
     pub realm: String,
-    /// Specification of the resolver that checked the password.
+    /// The full name of the resolver that checked the password.
     pub resolver: String,
     /// Whether the resolver treats usernames as case-insensitive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

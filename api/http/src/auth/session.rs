@@ -23,7 +23,7 @@ use super::lifetime::Lifetime;
 
 const CSRF_HEADER: &str = "x-csrf-token";
 
-/// A new pair of cookie values.
+/// The cookie values for a newly issued session.
 pub struct IssuedSession {
     pub token: String,
     pub csrf: String,
@@ -47,7 +47,7 @@ fn key(state: &dyn StateRead, keyring: &Keyring) -> Option<Zeroizing<Vec<u8>>> {
 pub struct Session {
     pub claims: Claims,
     pub names: CookieNames,
-    /// Whether the resolver has supplied claims that the cookies lack.
+    /// Whether the cookies must be reissued to include new claims from the resolver.
     pub(crate) is_outdated: bool,
     /// Whether this call may renew the session. True only if the administrator is known to still exist.
     pub(crate) may_renew: bool,
@@ -169,7 +169,6 @@ impl ScopedToken {
     }
 }
 
-/// Returns the names of this cluster's cookies.
 pub fn names(state: &dyn StateRead, keyring: &Keyring) -> Result<CookieNames, InvalidToken> {
     Ok(CookieNames::new(&key(state, keyring).ok_or(InvalidToken)?))
 }
@@ -277,8 +276,8 @@ pub struct RequestCredentials<'a> {
 impl RequestCredentials<'_> {
     /// Validates the session. `state` must be up to date so that no logout is missed.
     ///
-    /// If two sessions are valid, the newer one wins. An older node updates only the common cookies, and pages read the
-    /// newest CSRF token, so reads and writes could otherwise run as different administrators.
+    /// If both session cookies are valid, the newer one wins. Older versions update only the common cookies, and pages
+    /// read the newest CSRF token, so reads and writes could otherwise run as different administrators.
     pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
         let mut names = CookieNames::new(key);
         let tokens = names.tokens(self.headers);
@@ -316,8 +315,8 @@ impl RequestCredentials<'_> {
 
     /// Returns true if the request came from one of our pages.
     ///
-    /// If another cluster on this host holds the common cookies, a page reads that cluster's token. Echoing it in a
-    /// header still proves a same-origin request, because a cross-site form cannot set headers.
+    /// If another cluster on this host set the common cookies, our pages read that cluster's token. Sending it in a
+    /// header still proves that the request is same-origin, because a cross-site form cannot set headers.
     fn csrf_matches(self, expected: &str, names: &CookieNames) -> bool {
         let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
         match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {
@@ -334,7 +333,7 @@ impl RequestCredentials<'_> {
 impl Claims {
     /// Updates the claims from the resolver. Returns false if the account or its password has changed.
     ///
-    /// Sessions from version 0.1.0 hold the username as typed, not the canonical one that permissions apply to.
+    /// Sessions from version 0.1.0 store the username as it was typed, but permissions use the canonical name.
     fn update_from(&mut self, key: &[u8], current: &AuthenticatedAdmin) -> bool {
         if let Some(text) = &current.credential {
             let credential = credential_fingerprint(key, text);

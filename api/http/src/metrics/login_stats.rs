@@ -87,14 +87,13 @@ impl Reading {
 }
 
 impl Load {
-    /// Returns logins per minute.
     pub fn per_minute(&self, uptime: Duration) -> u64 {
         let millis = self.window.unwrap_or(uptime).as_millis().max(1);
         u64::try_from(u128::from(self.reading.total) * 60_000 / millis).unwrap_or(u64::MAX)
     }
 
-    /// Returns an upper bound for a latency percentile, using `longest` beyond the last bucket. Returns `None` if there
-    /// were no logins.
+    /// Returns an upper bound for a latency percentile, or `max_latency` if the percentile lies beyond the last bucket.
+    /// Returns `None` if there were no logins.
     pub fn percentile(&self, percent: u64, longest: Duration) -> Option<Duration> {
         let Reading { buckets: within, total: all } = self.reading;
         let enough = |count: u64| count.saturating_mul(100) >= all.saturating_mul(percent);

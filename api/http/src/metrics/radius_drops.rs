@@ -59,7 +59,7 @@ impl DropTracker {
         }
     }
 
-    /// Returns the last packet for each reason, if it is recent.
+    /// Returns the latest dropped packet for each drop reason, omitting those that are too old.
     pub fn recent(&self, now: UnixMillis) -> Vec<(DropReason, IpAddr, UnixMillis)> {
         let last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let recent = last.iter().filter(|(_, last)| now < last.at.plus_seconds(RETENTION_SECONDS));

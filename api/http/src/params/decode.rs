@@ -21,7 +21,6 @@ pub enum BodyKind {
     Multipart(String),
 }
 
-/// An error decoding a request's parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     #[error("the body is not a JSON object")]

@@ -28,7 +28,7 @@ pub(super) struct FailureContext {
 enum Requester {
     /// Endpoints without a session are the hot path, so nothing is allocated for them.
     Anonymous(Option<IpAddr>),
-    /// The caller, and the token and user that the request names.
+    /// The caller, plus the token and user specified in the request.
     Session(Box<(Caller, String, UserParams)>),
 }
 

@@ -1,4 +1,4 @@
-//! Decides which failures a successful login refunds.
+//! Decides which earlier failures are refunded, that is, no longer counted, after a successful login.
 //!
 //! Several users can share an address or name. A login refunds only that user's own failures, so that an attacker
 //! cannot gain extra guesses against other users by logging in to their own account.
@@ -28,7 +28,7 @@ struct Account {
 }
 
 impl Refunds {
-    /// Records that a failed login for `owners` was charged to the rate limit key `counted`.
+    /// Records that a failed login for `owners` was charged to `key`.
     pub(super) fn record_failure(&self, counted: LimitKey, owners: &[LimitKey], now: u64) {
         if matches!(counted, LimitKey::User(_)) {
             return;
@@ -40,7 +40,7 @@ impl Refunds {
         }
     }
 
-    /// Claims a refund on `counted` for a login by `owner`. Returns false if none is due.
+    /// Claims a refund on `key` for a login by `owner`. Returns false if none is due.
     pub(super) fn claim(&self, counted: LimitKey, owner: LimitKey, now: u64) -> bool {
         if matches!(counted, LimitKey::User(_)) {
             return counted == owner;

@@ -1,5 +1,5 @@
-//! Rate limits writes to the replicated log by requests that neither come from an administrator nor verify a
-//! credential.
+//! Limits how often a request may write to the replicated log. Requests from administrators and requests with a
+//! verified credential are exempt.
 //!
 //! Each kind of write has its own allowance, so that a flood of cheap calls neither hides failed logins nor blocks
 //! changes that come from the same address.

@@ -27,7 +27,6 @@ pub fn web_page(body: String) -> Reply {
         .header(VARY, HeaderValue::from_static("Cookie, Accept-Language"))
 }
 
-/// Redirects with 303 See Other.
 pub fn see_other(address: &str) -> Reply {
     let reply = Reply::empty(StatusCode::SEE_OTHER, ReplyOutcome::Ok);
     match HeaderValue::from_str(address) {
@@ -72,8 +71,8 @@ pub fn plain_page(status: StatusCode, text: &str) -> Reply {
     page(status, &format!("{} {}", status.as_u16(), status.canonical_reason().unwrap_or("Error")), text)
 }
 
-/// Renders the page that replaces an error envelope under `httperror`. The heading shows `requested`; the reply has
-/// `status`.
+/// Renders the error page that is sent instead of JSON when `httperror` is set. `requested` appears in the heading,
+/// and `status` is the actual HTTP status.
 pub(crate) fn error_page(status: StatusCode, requested: StatusCode, code: i32, message: &str) -> Reply {
     let number = requested.as_u16();
     let reason = match number {

@@ -11,7 +11,7 @@ use tessera_node::ListPermits;
 
 type Items<T> = Box<dyn Iterator<Item = io::Result<T>> + Send>;
 
-/// A list that serializes like a `Vec` and is consumed in the process. An error in any item aborts the reply.
+/// A list that serializes like a `Vec`, but only once. An error in any item aborts the reply.
 pub struct LazyList<T>(RefCell<Items<T>>);
 
 impl<T> LazyList<T> {

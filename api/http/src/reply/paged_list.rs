@@ -1,4 +1,4 @@
-//! Streamed lists: one line, no `versionNumber`, extra fields inside `result`.
+//! Streamed list replies. They are written on a single line, omit `versionNumber` and add fields to `result`.
 
 use std::io;
 

@@ -18,7 +18,7 @@ const QUIET_ZONE: usize = 4;
 
 /// The text is too long for a QR symbol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the text does not fit into a QR code")]
+#[error("the text is too long for a QR code")]
 pub(super) struct TooLong;
 
 /// The reply format selected by the `qr` parameter.

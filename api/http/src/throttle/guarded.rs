@@ -71,7 +71,7 @@ enum AttemptOutcome {
     Undecided,
 }
 
-// Every defaulted trait item must be forwarded to the inner request. A test checks the constants.
+// Trait items with defaults must also be forwarded to the inner request. A test checks this for the constants.
 #[deny(clippy::missing_trait_methods)]
 impl<R: Request> Request for GuardedRequest<'_, R> {
     type Reply = R::Reply;
@@ -104,7 +104,7 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
 }
 
 impl Attempt {
-    /// Applies the limits to a decision. Not generic, because there are over a hundred request types.
+    /// Applies the limits to a decision. Not generic, to avoid compiling it for each of over 100 request types.
     fn check(
         &mut self,
         shared: &SharedState,
@@ -130,8 +130,8 @@ impl Attempt {
             self.limit_writes(shared, limit_state, cx, end, is_audited);
         }
         match self.throttled {
-            Some(Throttled::Failures(..)) => Err(Refusal::Other("refused too often, not decided".to_owned())),
-            Some(Throttled::Writes(_)) => Err(Refusal::Other("too many requests, not decided".to_owned())),
+            Some(Throttled::Failures(..)) => Err(Refusal::Other("throttled: too many failures".to_owned())),
+            Some(Throttled::Writes(_)) => Err(Refusal::Other("throttled: too many requests".to_owned())),
             None => Ok(()),
         }
     }
@@ -155,7 +155,7 @@ impl Attempt {
         }
         let end = if self.throttled.is_some() { AttemptOutcome::Refused } else { end };
         let is_success = end == AttemptOutcome::Replied && cx.audit.success;
-        // Self-service sign-ins have no subject and stay limited: a password may suffice, and each stores a session.
+        // Self-service sign-ins have no subject, so the limit applies: a password alone can create a stored session.
         let is_login = self.verified.is_some_and(|owner| self.subjects.contains(&owner));
         let write = match end {
             AttemptOutcome::Undecided => return,

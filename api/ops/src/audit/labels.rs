@@ -199,7 +199,7 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::TokenDisabled => ("Token is disabled", "Token ist deaktiviert"),
         R::TokenNotYetValid => ("Token is not valid yet", "Token ist noch nicht gültig"),
         R::TokenExpired => ("Token has expired", "Token ist abgelaufen"),
-        R::TokenUseLimit | R::TokenSuccessLimit => ("Token is used up", "Token ist aufgebraucht"),
+        R::TokenUseLimit | R::TokenSuccessLimit => ("Usage limit reached", "Nutzungslimit erreicht"),
         R::TokenRealmMismatch => ("Token belongs to another realm", "Token eines anderen Realms"),
         R::TokenNotSetUp => ("Token is not set up yet", "Token ist noch nicht eingerichtet"),
         R::NoMatchingToken => ("No matching token", "Kein passendes Token"),

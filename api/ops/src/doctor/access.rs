@@ -97,7 +97,7 @@ pub(crate) fn mfa_missing(
     let (object, names, listed) = affected_admins(language, administrators);
     let message = say!(
         language,
-        "Administrators can sign in with their password alone, because no policy always requires a second factor: {listed}.",
+        "Administrators can sign in with their password alone, because no policy enforces a second factor in all cases: {listed}.",
         "Administratoren können sich allein mit dem Passwort anmelden, weil keine Richtlinie immer einen zweiten Faktor \
          verlangt: {listed}."
     );
@@ -138,8 +138,8 @@ pub(crate) fn admins_without_token(language: Language, administrators: &Administ
     let (object, names, listed) = affected_admins(language, administrators);
     let message = say!(
         language,
-        "Administrators have no usable token as a second factor: {listed}.",
-        "Administratoren haben kein nutzbares Token als zweiten Faktor: {listed}."
+        "These administrators have no usable second factor: {listed}.",
+        "Diese Administratoren haben keinen nutzbaren zweiten Faktor: {listed}."
     );
     let (fix, command) = match administrators {
         Administrators::Local(logins) => {
@@ -211,7 +211,7 @@ pub(crate) fn unsigned_radius(language: Language, client: &RadiusClientName) -> 
 
 pub(crate) fn unlimited_pairing(language: Language, tokens: &Tokens) -> Description {
     let problem = language.say(
-        "Tokens can be paired with LinOTP's app indefinitely, and anyone who knows the serial can pair a phone",
+        "Pairing with the LinOTP app never expires for these tokens, so anyone who knows the serial can pair a phone",
         "Token lassen sich unbefristet mit der LinOTP-App koppeln; dazu genügt die Seriennummer",
     );
     let fix = language.say(

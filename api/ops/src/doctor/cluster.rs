@@ -87,7 +87,7 @@ pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> De
             "Die letzte Sicherung ist vom {date} und damit älter als {BACKUP_DAYS_MAX} Tage."
         ),
         None => {
-            say!(language, "The audit log records no backup.", "Das Audit-Log verzeichnet keine Sicherung.")
+            say!(language, "No backup found in the audit log.", "Das Audit-Log verzeichnet keine Sicherung.")
         }
     };
     let fix = language.say(
@@ -104,16 +104,16 @@ pub(crate) fn no_spare_voter(language: Language, voters: usize, unreachable: &[u
             (voters.saturating_sub(unreachable.len()), node_list(language, unreachable));
         let message = say!(
             language,
-            "{reachable} of {voters} voters are reachable, so there is no spare voter to keep quorum. Unreachable: {listed}.",
-            "{reachable} von {voters} stimmberechtigten Knoten sind erreichbar, das Quorum hat also keine Reserve. \
+            "{reachable} of {voters} voters are reachable, so the cluster cannot tolerate another failure. Unreachable: {listed}.",
+            "{reachable} von {voters} stimmberechtigten Knoten sind erreichbar, es darf also kein weiterer ausfallen. \
              Nicht erreichbar: {listed}."
         );
         return node_finding(unreachable, message, restart_advice(language));
     }
     let message = say!(
         language,
-        "The cluster has no spare voter ({voters} in total): if one fails, quorum is lost and all logins stop.",
-        "Der Cluster hat keinen stimmberechtigten Knoten in Reserve (insgesamt {voters}): Bei einem Ausfall geht das \
+        "The cluster has no redundancy (voters: {voters}). If a voter fails, quorum is lost and all logins stop.",
+        "Der Cluster hat keine Redundanz (stimmberechtigte Knoten: {voters}). Bei einem Ausfall geht das \
          Quorum verloren und Anmeldungen sind nicht mehr möglich."
     );
     let fix = language.say(

@@ -97,11 +97,11 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
             "erlaubt Benutzern ohne Token die Anmeldung am Self-Service allein mit dem Passwort",
         ),
         PolicyRisk::EnrollmentWithoutMfa { .. } => language.say(
-            "lets users enroll their first token with the password alone, because self-service has no mfa_login",
+            "lets users enroll their first token with only a password, because self-service has no mfa_login",
             "verlangt für das erste Token nur das Passwort, weil mfa_login im Self-Service nicht gesetzt ist",
         ),
         PolicyRisk::FreshFactorOff { has_mfa_login: false } => language.say(
-            "lets users change their tokens with the password alone",
+            "lets users change their tokens with only a password",
             "lässt Benutzer ihre Token allein mit dem Passwort ändern",
         ),
         PolicyRisk::FreshFactorOff { has_mfa_login: true } => language.say(
@@ -109,7 +109,7 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
             "erlaubt Token-Änderungen im Self-Service ohne erneute Abfrage des zweiten Faktors",
         ),
         PolicyRisk::StaticEnrollment => language.say(
-            "lets users enroll a token that is only a fixed password",
+            "lets users enroll a static password as a token",
             "lässt Benutzer ein Token einrichten, das nur aus einem festen Passwort besteht",
         ),
         PolicyRisk::SharedPairingKey => language.say(

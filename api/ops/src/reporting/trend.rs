@@ -14,7 +14,7 @@ use tessera_core::user::RealmName;
 
 use super::{DAY_MS, date_param, remove, visible_reports};
 
-/// The maximum number of steps in a trend. Exceeded only if even one-year steps cannot cover the period.
+/// The preferred maximum number of steps. It is exceeded only for periods that are too long even for one-year steps.
 const STEPS_MAX: u64 = 31;
 /// Step lengths in days: a day, a week, roughly a month, a year.
 const STEP_DAYS: [u64; 4] = [1, 7, 30, 365];
@@ -47,7 +47,7 @@ impl Steps {
         let before = || UnixMillis(to.0.saturating_sub(DEFAULT_DAYS * DAY_MS));
         let from = date_param(params, "from")?.unwrap_or_else(before);
         if from >= to {
-            return Err(invalid("from", "the period ends before it begins"));
+            return Err(invalid("from", "must not be after the end date"));
         }
         Ok(Self::new(from, to))
     }

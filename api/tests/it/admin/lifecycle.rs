@@ -40,7 +40,7 @@ pub(crate) async fn tokens_are_assigned_and_unassigned(server: &Server) {
     admin.enroll("H2", "").await;
     let answer = admin.post("/admin/assign", "serial[]=H1&serial[]=H2&user=alice&pin=p").await;
     assert_eq!((answer.value(), &answer.json()["id"]), (json!(true), &json!(2)));
-    // Both have the same seed, so the login must specify a serial.
+    // Both tokens have the same seed, so the login must specify a serial.
     let login = format!("user=alice&serial=H1&pass=p{}", OTPS[0]);
     assert_eq!(server.post("/validate/check", &login).await.value(), true);
     let (code, _, id) = admin.post("/admin/assign", "serial=NOPE&user=alice").await.error();

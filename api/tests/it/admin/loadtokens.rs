@@ -99,7 +99,7 @@ pub(crate) async fn bad_row_aborts_only_a_strict_import(server: &Server) {
         "{text}"
     );
     assert!(text.contains("<code>-311</code>"), "{text}");
-    assert!(text.contains("line 2: the otp length is not a number"), "{text}");
+    assert!(text.contains("line 2: the OTP length is not a number"), "{text}");
     let file_without = format!("A1,{SEED}\nA3,nothex\n");
     let answer = upload(server, Some(&admin), &[("type", "oathcsv")], Some(file_without.as_bytes())).await;
     assert!(answer.text().contains("line 2:") && !answer.text().contains("nothex"), "{}", answer.text());

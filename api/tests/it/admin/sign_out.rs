@@ -13,7 +13,7 @@ use super::session::{
 };
 use crate::server::{Admin, Server, wait_until};
 
-/// Starts a server whose format level supports sign-out, with the administrator eve from a passwd file.
+/// Starts a server at a format level that supports sign-out, and adds the administrator `eve` from a passwd file.
 async fn start_server(settings: ApiSettings) -> Server {
     let (server, _) =
         with_settings_and_administrators(settings, &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;

@@ -86,8 +86,8 @@ pub(crate) async fn each_token_type_can_log_in(server: &Server) {
     assert_eq!(check("H1", OTPS[1]).await, true);
 }
 
-/// mOTP values depend on the device PIN, which `setPin` changes. The clock is real, so the value is computed as
-/// `printf '%s%s%s' SLOT SEED PIN | md5sum` would.
+/// mOTP values depend on the device PIN, which `setPin` changes. The test uses the real clock, so it computes the OTP
+/// itself, like `printf '%s%s%s' SLOT SEED PIN | md5sum`.
 pub(crate) async fn device_pin_of_motp_can_be_changed(server: &Server) {
     let admin = server.admin().await;
     let form = "type=motp&serial=M&otppin=1234&otpkey=0123456789abcdef&pin=pin";

@@ -46,7 +46,7 @@ pub(super) async fn rows_are_found_by_their_columns(server: &Server) {
     };
     let check = |success: &str| vec![json!("validate/check"), json!(success)];
     assert_eq!(find("rp=2&user=al%25&action=validate%25").await, [check("1"), check("0")]);
-    // Both conditions have to hold.
+    // Rows must match both conditions.
     let both = "rp=1&qtype=extsearch&query=user%3Dal%25%3Bsuccess%3D0";
     assert_eq!(find(both).await, [check("0")]);
     assert_eq!(find("rp=1&query=S1&qtype=serial&action=nothing").await, [check("1")]);
@@ -56,7 +56,7 @@ pub(super) async fn rows_are_found_by_their_columns(server: &Server) {
         admin.get("/audit/search?rp=1").await.json()["rows"][0]["cell"][1].as_str().unwrap()[..10].to_owned();
     assert_eq!(find(&format!("rp=1&serial=S1&date={today}%25")).await, [check("1")]);
     assert_eq!(find("rp=1&serial=S1&date=1999%25").await, Vec::<Vec<Value>>::new());
-    // Here `client` is a pattern; elsewhere it is an address.
+    // This endpoint treats `client` as a search pattern, not as the caller's address.
     assert_eq!(find("rp=1&serial=S1&client=127%25").await, [check("1")]);
     assert_eq!(find("rp=1&serial=S1&client=192.0.2.1").await, Vec::<Vec<Value>>::new());
 }

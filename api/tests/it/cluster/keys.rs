@@ -29,7 +29,7 @@ async fn rotation_requires_nodes_to_hold_the_key() {
     admin.enroll("H1", "pin=1234").await;
     let (code, message, _) = admin.post("/cluster/keys/rotate", "key=2").await.error();
     assert_eq!(code, -311);
-    assert!(message.contains("does not hold key 2"), "{message}");
+    assert!(message.contains("does not have key 2"), "{message}");
     assert_eq!(admin.post("/cluster/keys/rotate", "key=two").await.error().0, -311);
 
     let path = server.dir.path().join("cluster.key");

@@ -168,7 +168,7 @@ pub(crate) async fn policies_are_explained(server: &Server) {
         "/system/explainPolicy?scope=authentication&action=otppin&user=alice&realm=myrealm&client=10.0.0.1";
     let explained = admin.get(path).await.value();
     assert_eq!((&explained[0]["policy"]["name"], &explained[0]["counts"]), (&json!("b"), &json!(false)));
-    assert_eq!(explained[0]["reason"], "hidden: another policy has a more specific realm");
+    assert_eq!(explained[0]["reason"], "overridden by a policy with a more specific realm");
     assert_eq!((&explained[1]["counts"], &explained[1]["reason"]), (&json!(true), &json!("counts")));
     assert_eq!(admin.get("/system/explainPolicy?scope=authentication").await.error().0, 905);
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::server::{Admin, Server, TestResponse};
 
-/// `openssl passwd -5 -salt tessera demo`.
+/// The hash of `demo`, generated with `openssl passwd -5 -salt tessera demo`.
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
 pub(super) const PASSWORD: &str = "demo";
 
@@ -39,7 +39,7 @@ impl<'a> Browser<'a> {
         self.nodes[self.next_node.replace(self.next_node.get() + 1) % self.nodes.len()]
     }
 
-    /// Sets a scope's only policy.
+    /// Sets the policy for a scope, replacing the previous one.
     pub(super) async fn policy(&self, scope: &str, action: &str) {
         let form = format!("name={scope}&scope={scope}&realm=*&user=*&client=*&action={action}");
         self.admin.post("/system/setPolicy", &form).await.value();

@@ -12,7 +12,7 @@ pub(super) async fn a_change_needs_a_second_factor_unless_a_policy_waives_it(bro
     browser.sign_in().await;
     let delete = || browser.post("delete", json!({ "serial": "OWN" }));
     let (code, message, _) = delete().await.error();
-    assert!(code == 410 && message.contains("fresh second factor"), "{message}");
+    assert!(code == 410 && message.contains("second factor again"), "{message}");
     browser.allow("delete, fresh_factor=0").await;
     assert_eq!(delete().await.value(), json!({ "delete token": 1 }));
 }

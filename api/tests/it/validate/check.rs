@@ -67,7 +67,7 @@ async fn latin1_logins_are_decoded() {
     assert_eq!(rows["total"], 2, "{rows}");
     let refused = admin.post("/admin/set", "serial=H1&pin=h%FCh%FC").await.error();
     assert!(refused.1.contains("UTF-8"), "{}", refused.1);
-    // If the client used another encoding, the PIN would not match, so the audit log notes that Latin-1 was assumed.
+    // The audit log notes that Latin-1 was assumed, because a wrong guess about the encoding makes the PIN fail.
     let rows = admin.get("/audit/search?action=validate/check&info=%25Latin-1%25").await.json();
     assert_eq!(rows["total"], 2, "{rows}");
     // The search matches any Unicode normalisation of the name.

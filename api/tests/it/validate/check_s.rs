@@ -15,7 +15,7 @@ async fn tokens_are_checked_by_serial() {
     assert_eq!(check(format!("serial=H1&pass=mypin{}", OTPS[0])).await, plain(true, false));
     assert_eq!(check(format!("user=alice&pass=mypin{}", OTPS[1])).await, plain(true, true));
     assert_eq!(check("serial=NOPE&pass=1".to_owned()).await, plain(true, false));
-    // A user without a token looks like an unknown one.
+    // A user without a token gets the same reply as an unknown user.
     for form in ["user=bob&pass=1", "user=nobody&pass=1"] {
         assert_eq!(check(form.to_owned()).await, plain(true, false), "{form}");
     }

@@ -1,4 +1,4 @@
-//! Expiring locks on three nodes: failures on any node count, and all nodes agree on the expiry.
+//! Temporary token locks in a three-node cluster: failures on any node count, and all nodes agree on the expiry time.
 
 use std::time::{Duration, Instant};
 

@@ -18,8 +18,8 @@ fn ldap_form(port: u16) -> String {
     )
 }
 
-/// Creates an SQL resolver on this port, and a realm with it and `others`. New resolvers must be reachable, so this
-/// starts with a working one and changes it field by field.
+/// Creates an SQL resolver on this port and a realm that contains it and `others`. A resolver must be reachable when
+/// it is created, so this creates a working one and then changes its fields one by one.
 async fn create_unresponsive_sql_resolver(admin: &Admin<'_>, port: u16, realm: &str, others: &str) {
     let form = "name=deadsql&type=sqlresolver&Driver=sqlite&Database=/proc/version&Password=&Table=users&\
                 Map=%7B%22userid%22:%22id%22,%22username%22:%22login%22%7D";
@@ -56,7 +56,7 @@ async fn dead_resolver_does_not_block_other_logins() {
     }
     let database = TcpListener::bind("127.0.0.1:0").unwrap();
     create_unresponsive_sql_resolver(&admin, database.local_addr().unwrap().port(), "slowsql", "").await;
-    // The token is added to the realms that its owner belongs to at enrollment.
+    // At enrollment, a token is added to its owner's realms.
     admin.enroll("T1", "user=alice&pin=1234").await;
 
     let clock = StoppedClock::new();
@@ -73,7 +73,7 @@ async fn dead_resolver_does_not_block_other_logins() {
             })
         })
         .collect();
-    // Wait until both have been contacted.
+    // Wait until the node has connected to both servers.
     let _connections = (accept(&unresponsive).await, accept(&database).await);
     let check = |realm: &str, otp: &str| format!("user=alice&realm={realm}&pass=1234{otp}");
     assert_eq!(server.post("/validate/check", &check("myrealm", OTPS[0])).await.value(), true);

@@ -67,7 +67,7 @@ impl AdminContext {
 
     /// Fails unless the administrator has `right` in some realm, so that a page can deny access up front.
     pub(crate) fn require(&self, right: &str) -> Result<(), Refusal> {
-        let refused = || Refusal::NotAllowed(format!("you do not have the permission '{right}'"));
+        let refused = || Refusal::NotAllowed(format!("you do not have the '{right}' permission"));
         self.may(right).then_some(()).ok_or_else(refused)
     }
 

@@ -54,7 +54,7 @@ pub(crate) fn message(
         // No undo: these actions affect all of a user's tokens, whose previous states may have differed.
         "unblock" => ("enabled", "aktiviert", ""),
         "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
-        "sign-out" => ("was signed out everywhere", "ist überall abgemeldet", ""),
+        "sign-out" => ("was signed out everywhere", "wurde überall abgemeldet", ""),
         "remove" => ("deleted", "gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
         "edit" => ("changed", "geändert", ""),
@@ -68,7 +68,7 @@ pub(crate) fn message(
         "no-default" => ("is no longer the default", "ist nicht mehr der Standard", ""),
         "people" => ("now contains the imported users", "enthält jetzt die importierten Benutzer", ""),
         "test" => ("works", "funktioniert", ""),
-        "forget" => ("is now the first day with report data", "ist jetzt der erste Tag mit Daten", ""),
+        "forget" => ("is now the earliest report date", "ist jetzt der erste Tag mit Daten", ""),
         "leave" => ("is being removed", "wird entfernt", ""),
         "lead" => ("is now the leader", "ist jetzt Leader", ""),
         "snapshot" => ("is taking a snapshot", "erstellt einen Snapshot", ""),

@@ -23,7 +23,7 @@ impl Tone {
         }
     }
 
-    /// Returns an icon, so that the tone does not depend on colour alone.
+    /// Returns an icon, so that the status is not conveyed by colour alone.
     pub(crate) const fn icon(self) -> Icon {
         match self {
             Self::Info => Icon::Question,

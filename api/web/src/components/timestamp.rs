@@ -58,7 +58,7 @@ impl Timestamp {
         self.element(&text)
     }
 
-    /// Renders the time, preceded by the date unless it is today.
+    /// Renders the date and time, omitting the date if it is today.
     pub(crate) fn long(&self, language: Language) -> Markup {
         let clock = self.time_of_day();
         let text = match self.day {

@@ -64,7 +64,7 @@ impl ErrorPage<'_> {
                 language.say("Access denied", "Zugriff verweigert"),
                 language.say(
                     "You need permission from a policy in the admin or system scope.",
-                    "Sie benötigen die Berechtigung durch eine Richtlinie im Bereich admin oder system.",
+                    "Eine Richtlinie im Bereich „admin“ oder „system“ muss Ihnen diese Aktion erlauben.",
                 ),
             ),
             ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your helpdesk.", "Ihr Helpdesk hilft weiter.")),

@@ -37,7 +37,7 @@ impl PortalContext {
         }
     }
 
-    /// Fails unless the user recently verified a second factor. Called before showing a form, so no input is lost.
+    /// Fails unless the user recently verified a second factor. Call it before showing a form, to avoid losing input.
     pub(super) fn require_fresh_factor(&self) -> Result<(), Failure> {
         if self.account.needs_step_up { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
     }
@@ -135,7 +135,7 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
 }
 
 pub(super) fn next_url(call: &Call) -> &str {
-    // Never redirect back to a sign-in step, which `next` may point to if the session expired there.
+    // If the session expired during sign-in, `next` may point to a sign-in step. Never redirect back to one.
     let is_step = |address: &str| {
         ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
             .iter()

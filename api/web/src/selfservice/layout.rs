@@ -62,7 +62,7 @@ pub(crate) struct PortalPage {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Layout {
     Home,
-    /// Includes a link back to the home page.
+    /// A page for a single task, with a link back to the home page.
     Task,
     Narrow,
 }
@@ -77,7 +77,7 @@ impl PortalPage {
 pub(crate) struct PortalLayout<'a> {
     pub(crate) site: &'a str,
     pub(crate) is_signed_in: bool,
-    /// The flash message keyword, from a fixed list.
+    /// A keyword that selects one of the predefined flash messages.
     pub(crate) flash: &'a str,
     pub(crate) footer: Option<&'a str>,
     pub(crate) legal_notice: Option<&'a str>,
@@ -146,7 +146,7 @@ fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static 
         "unassign" => viewer.say("Sign-in method unassigned.", "Zuweisung aufgehoben."),
         "rename" => viewer.say("Name saved.", "Name gespeichert."),
         "pin" => viewer.say("Your PIN has been changed.", "Ihre neue PIN gilt ab sofort."),
-        "mend" => viewer.say(
+        "resync" => viewer.say(
             "Your codes are back in sync. Use the next code to sign in.",
             "Ihre Codes sind wieder synchron. Verwenden Sie den nächsten Code.",
         ),
@@ -192,7 +192,7 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
         ),
         FormError::Passkey => (
             "That passkey was not accepted. Try again or use another method.",
-            "Der Passkey wurde nicht angenommen. Versuchen Sie es erneut oder mit einer anderen Methode.",
+            "Der Passkey wurde nicht akzeptiert. Versuchen Sie es erneut oder mit einer anderen Methode.",
         ),
         FormError::Pending => ("Your phone has not responded yet.", "Ihr Handy hat noch nicht geantwortet."),
         FormError::ChallengeClosed => (

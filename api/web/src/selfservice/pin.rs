@@ -67,6 +67,6 @@ pub(crate) fn render(rule: &PinRule, viewer: Viewer<'_>, problem: Option<&FormEr
         Layout::Narrow,
         viewer.say("Change your PIN", "PIN ändern"),
         lead,
-        viewer.form("/selfservice/pin", "pin", "card door", &content),
+        viewer.form("/selfservice/pin", "pin", "card form-card", &content),
     )
 }

@@ -61,7 +61,7 @@ pub(crate) async fn continue_setup(
     };
     let Step::Prompt(open, problem) = step else { return Ok(success_redirect(call, portal, token)) };
     let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
-    // The step may have set the PIN.
+    // The verification step may have set the token's PIN.
     let portal = if token.is_pending {
         &PortalContext::open_at_stage(call, SessionStage::Invited).await?
     } else {

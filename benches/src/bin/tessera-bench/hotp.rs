@@ -31,7 +31,6 @@ impl Hotp {
         (u32::from_be_bytes(bytes) & 0x7fff_ffff) % MODULUS
     }
 
-    /// Computes the six-digit OTP for a counter, as a string.
     #[cfg(test)]
     pub(crate) fn otp(&self, counter: u64) -> String {
         format_otp(self.number(counter))

@@ -16,7 +16,7 @@ pub(crate) struct BenchToken {
     next_counter: u64,
     /// The OTP for `next_counter` was sent, but the outcome is unknown.
     needs_resend: bool,
-    /// A cache of the OTPs in the window, with the counter it was computed for.
+    /// The cached OTPs of the look-ahead window, and the counter they were computed for.
     window: Option<(u64, Vec<u32>)>,
 }
 
@@ -54,7 +54,7 @@ impl BenchToken {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RequestKind {
     Fresh,
-    /// A resend of an OTP whose first outcome is unknown.
+    /// Resends an OTP after an attempt whose outcome is unknown.
     Resend,
     Wrong,
     Replay,
@@ -76,7 +76,6 @@ pub(crate) enum Outcome {
     Unknown,
 }
 
-/// The statistics bucket for a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StatsBucket {
     Good,
@@ -196,7 +195,7 @@ impl Plan {
         count
     }
 
-    /// Xorshift (Marsaglia 2003): wrong OTPs need variety, not secrecy.
+    /// Returns the next xorshift value (Marsaglia 2003). Wrong OTPs do not need a secure generator.
     fn random(&mut self) -> u64 {
         self.random ^= self.random << 13;
         self.random ^= self.random >> 7;

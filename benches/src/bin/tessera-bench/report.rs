@@ -78,7 +78,6 @@ impl Report {
         }
     }
 
-    /// Prints the results to standard output.
     pub(crate) fn print(&self, json: bool) -> io::Result<()> {
         let mut out = io::stdout().lock();
         if json {

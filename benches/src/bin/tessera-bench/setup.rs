@@ -27,7 +27,6 @@ const CONCURRENT_ENROLLMENTS: usize = 8;
 /// Enrollment involves resolvers and policies, so it may take longer than a check.
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The enrolled tokens for a run.
 pub(crate) struct TokenPool {
     pub(crate) tokens: Vec<BenchToken>,
     /// Number of upcoming OTPs to avoid when generating a deliberately wrong one.

@@ -11,7 +11,6 @@ const LATENCY_MAX_US: u64 = 600_000_000;
 /// Maximum number of unexpected verdicts to list in the report. The rest are only counted.
 const SAMPLES_MAX: usize = 5;
 
-/// Request counts for one node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct NodeCounts {
     pub(crate) good: u64,
@@ -99,7 +98,6 @@ pub(crate) struct GapMeter {
 }
 
 impl GapMeter {
-    /// Records a success at the given time.
     pub(crate) fn record_success(&self, at: Duration) {
         let at = microseconds(at);
         let before = self.last_us.fetch_max(at, Ordering::Relaxed);

@@ -22,7 +22,6 @@ struct ResultBody {
     value: bool,
 }
 
-/// Extracts the verdict from a response body.
 pub(crate) fn parse(body: &[u8]) -> Verdict {
     match serde_json::from_slice::<Envelope>(body) {
         Ok(Envelope { result: ResultBody { status: true, value: true } }) => Verdict::Accepted,

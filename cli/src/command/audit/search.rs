@@ -72,7 +72,7 @@ fn parse_filter(text: &str) -> Result<(String, String), String> {
     match text.split_once('=') {
         Some((name, pattern)) if !name.is_empty() && !pattern.is_empty() => {
             let column = column(name).ok_or_else(|| {
-                format!("there is no column {name}; valid columns are {}", COLUMNS.join(", "))
+                format!("unknown column '{name}'; valid columns are {}", COLUMNS.join(", "))
             })?;
             let pattern = if column == "timestamp" { time_pattern(pattern)? } else { pattern.to_owned() };
             Ok((column.to_owned(), pattern))
@@ -299,6 +299,6 @@ mod tests {
             Ok(("timestamp".to_owned(), "2026-11-21T20:33:12*".to_owned()))
         );
         let problem = parse_filter("colour=red").unwrap_err();
-        assert!(problem.contains("no column colour") && problem.contains("clearanceLevel"), "{problem}");
+        assert!(problem.contains("column 'colour'") && problem.contains("clearanceLevel"), "{problem}");
     }
 }

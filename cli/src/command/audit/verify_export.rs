@@ -16,16 +16,15 @@ use crate::output::{self, Format};
 
 /// The error for an unsigned export. Anyone can recompute the hashes, so an unsigned chain proves nothing.
 const UNSIGNED_ERROR: &str =
-    "no row is signed: the signatures were removed, or the cluster had not signed any rows yet; export again";
+    "no signed rows: the signatures were removed, or the cluster had not signed any rows yet; export again";
 
-/// A position in the exported chain.
 #[derive(Deserialize)]
 struct ChainPosition {
     number: u64,
     hash: String,
 }
 
-/// The first line of an export: the chain position that precedes its rows.
+/// The first line of an export. Holds the position in the hash chain just before the first exported row.
 #[derive(Deserialize)]
 struct ExportHeader {
     before: ChainPosition,

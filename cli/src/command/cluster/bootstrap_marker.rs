@@ -1,5 +1,5 @@
-//! The bootstrap marker: a Kubernetes `ConfigMap` that records that a cluster exists, and outlives all
-//! volumes.
+//! The bootstrap marker is a Kubernetes `ConfigMap` that records the existence of a cluster. It survives even if all
+//! volumes are lost.
 //!
 //! A machine without data cannot distinguish a first start from total data loss, and would bootstrap an empty
 //! cluster that looks healthy. The bootstrapping machine (the founder) therefore creates the marker first.
@@ -35,15 +35,14 @@ const API_RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 const RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The `ConfigMap` key that holds the bootstrap nonce. The pod manifest exposes it as an environment variable.
 const FOUNDER_KEY: &str = "founder";
-/// Size limit for the nonce file.
 const NONCE_BYTES_MAX: u64 = 64;
 /// A dummy `cluster.join` entry that matches no machine. Only the first machine in that list may bootstrap, so this
 /// prevents a second bootstrap even if the marker is only visible through environment variables.
 const PLACEHOLDER_PEER: &str = "the-former-cluster.invalid:7580";
 
-/// Returns the error message for a marker whose cluster is unreachable, with recovery instructions.
+/// Returns the error and recovery instructions shown when the marker exists but its cluster is unreachable.
 pub(super) fn recovery_message(marker: Option<&str>) -> String {
-    let name = marker.unwrap_or("that marks the cluster");
+    let name = marker.unwrap_or("used as the bootstrap marker");
     format!(
         "a cluster already exists but none of its members is reachable; refusing to bootstrap a second \
          one. Start the members with their volumes, or restore a backup. To start over with no data, delete \
@@ -151,7 +150,7 @@ impl Marker {
             (Err(ApiError::Permanent(problem) | ApiError::Transient(problem)), _) => problem,
         };
         output::note(&format!(
-            "bootstrapping without the ConfigMap {}, which prevents a second, empty cluster after \
+            "bootstrapping without the ConfigMap {}, which guards against creating an empty cluster if \
              volumes are lost: {problem}. Create it manually: kubectl create configmap {} \
              --from-literal=TESSERA_CLUSTER_JOIN={PLACEHOLDER_PEER}",
             self.name, self.name
@@ -159,8 +158,8 @@ impl Marker {
         Ok(())
     }
 
-    /// Creates the marker for an existing cluster if it is missing. A failure is only reported, since the
-    /// next start retries.
+    /// Creates the marker for an existing cluster if it is missing. A failure is reported but not fatal, as this runs
+    /// again on the next start.
     pub(super) async fn ensure_exists(&self) {
         // Do not warn if the pod has no service account: that is a deliberate configuration.
         if self.api.is_err() {
@@ -394,7 +393,7 @@ mod tests {
         // Once the machine is a member, an empty data directory means data loss.
         server.marker(first.path()).delete_nonce().unwrap();
         assert_eq!(server.marker(first.path()).claim().await, Err(refused));
-        // The operator starts over.
+        // Simulate an operator deleting the marker to start over.
         *server.stored.lock().unwrap() = None;
         assert_eq!(server.marker(second.path()).claim().await, Ok(()));
     }
@@ -442,11 +441,11 @@ mod tests {
             let mut marker = server.marker(second.path());
             marker.first_attempt = Instant::now().checked_sub(API_RETRY_TIMEOUT);
             assert!(marker.claim().await.unwrap_err().contains("a cluster already exists"), "{status}");
-            // The marker still applies when it cannot be read.
+            // A known marker blocks the bootstrap even if it can no longer be read.
             *server.fault.lock().unwrap() = vec![("POST", status), ("GET", status)];
             marker.foreign_seen_at = None;
             assert!(marker.claim().await.is_err(), "{status}");
-            // A machine's own marker does not block it.
+            // The marker does not block the machine that created it.
             *server.fault.lock().unwrap() = vec![("POST", status)];
             assert_eq!(server.marker(first.path()).claim().await, Ok(()), "{status}");
         }

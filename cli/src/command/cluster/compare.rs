@@ -65,7 +65,7 @@ fn names(ids: impl Iterator<Item = u64>) -> String {
     ids.join(", ")
 }
 
-/// Returns the STATE cell of `tessera cluster status`.
+/// Returns the value of the STATE column in `tessera cluster status`.
 pub(super) fn state(node: &NodeStatus) -> &'static str {
     match (node.diverged_from.is_empty(), node.checkpoint) {
         (false, _) => "DIFFERS",

@@ -88,7 +88,7 @@ impl Join {
             peers = known_peers(connection).await?;
         }
         StartRequest::Join { peers, token: token.as_str().into() }.write(&config.node.data_dir)?;
-        wait_until_ready(&self.config, &config, connection, self.wait, "joins").await
+        wait_until_ready(&self.config, &config, connection, self.wait, "will join").await
     }
 
     fn token(&self) -> anyhow::Result<String> {
@@ -113,7 +113,6 @@ async fn known_peers(connection: &Connection) -> anyhow::Result<Vec<String>> {
     Ok(peers)
 }
 
-/// Waits until the node is ready.
 async fn wait_until_ready(
     path: &Path,
     config: &NodeConfig,

@@ -58,7 +58,7 @@ fn show(token: &JoinToken, format: Format) -> anyhow::Result<()> {
 /// copied.
 fn next_steps(node: u64) -> String {
     format!(
-        "The token is valid once, for node {node}. Issue the node's certificate, using the cluster ID from \
+        "This single-use token is for node {node}. Issue the node's certificate, using the cluster ID from \
             any node's configuration and the new machine's host name:\n  \
          tessera cert node --cluster-id CLUSTER_ID --node-id {node} --host HOST --ca ca.pem --ca-key ca-key.pem --out \
          node.pem --key-out node-key.pem\n\

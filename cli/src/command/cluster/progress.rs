@@ -8,10 +8,8 @@ use tokio::time::{Instant, sleep};
 use crate::exit::is_transient;
 use crate::output;
 
-/// Pause between checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The result of one poll.
 pub(super) enum Poll<T> {
     /// The change is complete.
     Done(T),
@@ -22,7 +20,7 @@ pub(super) enum Poll<T> {
 /// Polls until the change is complete, printing each new progress message to standard error.
 ///
 /// # Errors
-/// On timeout; the error includes the last progress message.
+/// Fails on timeout, with the last progress message in the error.
 pub(super) async fn wait<T>(
     change: &str,
     limit: Duration,
@@ -41,7 +39,7 @@ pub(super) async fn wait<T>(
         }
         anyhow::ensure!(
             Instant::now() < deadline,
-            "timed out waiting for {change} after {} s ({last_message}); it continues in the background, see \
+            "timed out waiting for {change} after {} s ({last_message}); it is still in progress, see \
              `tessera cluster status`",
             limit.as_secs()
         );
@@ -52,7 +50,7 @@ pub(super) async fn wait<T>(
 /// Fetches the cluster status. Returns `None` while no node can answer, for example during an election.
 ///
 /// # Errors
-/// If the failure is not transient.
+/// Fails only on errors that are not transient.
 pub(super) async fn status(client: &Client) -> anyhow::Result<Option<ClusterStatus>> {
     match client.cluster_status().await {
         Ok(status) => Ok(Some(status)),

@@ -116,7 +116,7 @@ impl Provision {
         )
     }
 
-    /// Searches until this machine can join a cluster, or until it is certain that none exists.
+    /// Searches until it either finds a cluster to join or is certain that none exists.
     async fn discover(
         &self,
         machine: &mut Machine,

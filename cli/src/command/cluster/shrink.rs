@@ -18,7 +18,6 @@ use crate::{exit, output};
 
 /// A cluster that is unreachable for this long is considered down.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(15);
-/// Pause between attempts.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Args, Debug)]
@@ -112,7 +111,7 @@ impl Shrink {
         }
     }
 
-    /// Handles an unreachable cluster, which must not block the deployment that starts or repairs it.
+    /// Handles an unreachable cluster without blocking the deployment, which may be meant to start or repair it.
     ///
     /// Fails only if members would be dropped: a member that disappears without leaving still counts towards
     /// the quorum, which goes unnoticed until the next node fails.
@@ -134,7 +133,7 @@ impl Shrink {
     }
 }
 
-/// Prints the result of a run that did not reach the cluster.
+/// Prints the command's result when the cluster could not be reached.
 fn print_unchanged(connection: &Connection, message: &str) -> anyhow::Result<()> {
     output::result(connection.format(), message, &json!({ "removed": [], "tolerates": null }))
 }

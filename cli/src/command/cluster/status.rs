@@ -92,7 +92,7 @@ fn pending_changes(status: &ClusterStatus) -> Vec<String> {
     for node in &status.nodes {
         match node.condition.as_str() {
             "joining" => {
-                lines.push(format!("node {} is joining and becomes a voter once it has caught up", node.id));
+                lines.push(format!("node {} is joining and will become a voter once caught up", node.id));
             }
             "leaving" if node.hindrance.is_empty() => {
                 lines.push(format!("node {} is being removed", node.id));

@@ -63,7 +63,6 @@ pub(super) struct DemoSeeds {
     pub(super) totp_seed: String,
 }
 
-/// A node's paths and addresses.
 pub(super) struct NodeLayout {
     pub(super) directory: PathBuf,
     pub(super) config: PathBuf,
@@ -162,7 +161,7 @@ impl Directory {
              key_file = \"../cluster.key\"\nca_file = \"../ca.pem\"\ncertificate_file = \"node.pem\"\n\
              private_key_file = \"node-key.pem\"\n\n\
              [http]\nlisten = \"{}\"\nurl = \"{}\"\nplain = true\ntrusted_proxies = [\"127.0.0.1\"]\n\
-             # This node's share of the processors.\nthreads = {threads}\n\n\
+             # This node's share of the CPU cores.\nthreads = {threads}\n\n\
              [session]\ncookie_secure = false\n",
             self.state.cluster_id, layout.cluster, layout.cluster, layout.http, layout.url
         );

@@ -28,7 +28,6 @@ bob:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1002:1002:Bob Example
 const SELFSERVICE_ACTIONS: &str = "enrollTOTP, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, enable, delete, \
                            history, fresh_factor=5m";
 
-/// The values for an example login.
 pub(super) struct ExampleLogin {
     otp: String,
     /// A shell command that prints the OTP following `otp`.
@@ -84,7 +83,7 @@ async fn enroll(client: &Client, directory: &Directory) -> anyhow::Result<DemoSe
             otplen: Some(DIGITS),
             pin: Some(Secret::new(PIN)),
             user: Some(UserRef::in_realm(login, REALM)),
-            description: Some(format!("demo token of {login}")),
+            description: Some(format!("demo token for {login}")),
             ..InitRequest::default()
         };
         client.init_token(&request).await?;

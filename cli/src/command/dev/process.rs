@@ -104,7 +104,7 @@ fn spawn(directory: &Directory, id: u16) -> anyhow::Result<Child> {
 
 /// Returns the exit status if the child exits on its own, or `None` after stopping it on request.
 async fn supervise(mut child: Child, mut stopping: watch::Receiver<bool>) -> Option<ExitStatus> {
-    // `Child::wait` would close standard input, which tells the node to stop.
+    // Take stdin first. Otherwise `Child::wait` would close it, which makes the node stop.
     let input = child.stdin.take();
     tokio::select! {
         status = child.wait() => return status.ok(),

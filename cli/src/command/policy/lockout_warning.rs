@@ -1,4 +1,4 @@
-//! Warns that the first policy in a scope revokes the permissions of all administrators it does not name.
+//! Warns when creating the first policy in a scope would lock out every administrator that the policy does not list.
 
 use tessera_client::{Client, Policy, PolicyFilter};
 use tessera_core::policy::Scope;

@@ -20,11 +20,11 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera provider add
   tessera provider add gateway --type sms --server https://sms.example/send \\
       --account otp --number-key to --text-key text --success ID
-  tessera provider add post --type email --server mail.example \\
+  tessera provider add mail --type email --server mail.example \\
       --from otp@example.com --account ''
   tessera provider add gateway --seconds 3,10
 
-The last example changes only the timeout of an existing provider. Use --set for any setting, by its API \
+The last example changes only the timeout of an existing provider. Use --set to change any setting by its API \
 name.";
 
 #[derive(Args, Debug)]
@@ -140,7 +140,7 @@ impl Add {
                     settings.set(field.key, true);
                 }
                 (Some(Role::CaCertificate), Some(path)) => {
-                    // The upper-case key takes precedence in every class.
+                    // Remove the upper-case form of the key, which would take precedence in every provider class.
                     settings.remove(&field.key.to_uppercase());
                     settings.set(field.key, prompt::read_text(path)?);
                 }

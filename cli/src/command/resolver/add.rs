@@ -27,7 +27,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera resolver add files --type passwd --file /etc/tessera/users
   tessera resolver add files --type passwd --file users --in-cluster
 
-Use --set for any other parameter, by its API name.";
+Use --set to pass any other parameter by its API name.";
 
 /// The values of `--type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

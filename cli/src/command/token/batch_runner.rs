@@ -77,10 +77,7 @@ where
     failed
 }
 
-/// Prints how many tokens were changed, and which ones failed.
-///
-/// # Errors
-/// If any token failed.
+/// Prints how many tokens were changed and which ones failed. Returns an error if any failed.
 pub(super) fn report(format: Format, done: &str, total: usize, failed: &Failures) -> anyhow::Result<()> {
     let changed = total.saturating_sub(failed.len());
     if format == Format::Json {

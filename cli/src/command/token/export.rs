@@ -1,4 +1,4 @@
-//! `tessera token export`: the inventory as CSV (RFC 4180), without seeds and PINs, which the server does not reveal.
+//! `tessera token export`: export the token inventory as CSV (RFC 4180). Seeds and PINs never leave the server.
 
 use std::fs::File;
 use std::io::Write;

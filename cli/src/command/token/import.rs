@@ -265,8 +265,8 @@ impl Import {
     }
 }
 
-/// Uploads the file, retrying if the connection or node fails midway; a retry creates no duplicates. A
-/// rejection is not retried.
+/// Uploads the file. Retries if the connection or node fails midway, but not if the server rejects the file.
+/// Retrying does not create duplicate tokens.
 async fn send(
     client: &Client,
     parameters: &[(&'static str, String)],
@@ -390,8 +390,8 @@ mod tests {
             "the file contains no importable tokens"
         );
         assert_eq!(ensure_complete(&["created", "failed"], None).unwrap_err(), "1 rows were not imported");
-        let refused = ensure_complete(&[], Some("there is no realm nosuch")).unwrap_err();
-        assert_eq!(refused, "the import was rejected: there is no realm nosuch");
+        let refused = ensure_complete(&[], Some("unknown realm nosuch")).unwrap_err();
+        assert_eq!(refused, "the import was rejected: unknown realm nosuch");
         let mut progress = Progress { stop_reason: Some("busy".to_owned()), ..Progress::default() };
         progress.record(ImportLine::Retryable);
         assert!(progress.ensure_complete().unwrap_err().to_string().ends_with("run it again"));

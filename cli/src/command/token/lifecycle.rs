@@ -101,7 +101,7 @@ pub(crate) struct Selection {
 }
 
 impl Selection {
-    /// Whether the tokens have to be listed before they are changed.
+    /// Returns true if the matching tokens must be fetched before they are changed.
     fn needs_listing(&self, change: Change) -> bool {
         // Removal is irreversible, so list the owner's tokens first when running interactively.
         let needs_confirmation =
@@ -109,7 +109,7 @@ impl Selection {
         needs_confirmation || self.dry_run || self.is_filter(change)
     }
 
-    /// Returns true if the selection is a filter that the server's change endpoints cannot evaluate.
+    /// Returns true if the selection uses a filter that the endpoint for `change` does not support.
     fn is_filter(&self, change: Change) -> bool {
         let is_pattern = |text: &Option<String>| text.as_deref().is_some_and(|text| text.contains('*'));
         let has_exact_target =
@@ -162,7 +162,7 @@ impl Selection {
             }
             end_sessions(client, user).await;
         }
-        anyhow::ensure!(!serials.is_empty(), "no tokens match, none {}", change.past_participle());
+        anyhow::ensure!(!serials.is_empty(), "no tokens {}: none matched", change.past_participle());
         if self.dry_run {
             return match format {
                 Format::Json => output::json(&json!({ "dry_run": true, "tokens": serials })),
@@ -214,7 +214,7 @@ impl Selection {
             let FoundTokens { tokens, owner_search_error } =
                 token_search::search(client, &request, text).await?;
             if let Some(problem) = owner_search_error {
-                let text = format!("nothing was changed: failed to search owner logins for '{text}'");
+                let text = format!("nothing was changed: failed to search token owners for '{text}'");
                 return Err(anyhow::Error::from(problem).context(text));
             }
             return Ok(tokens
@@ -245,7 +245,7 @@ async fn end_sessions(client: &Client, user: &UserRef) {
     }
 }
 
-/// Asks for confirmation. Without a terminal, fails and asks for `--yes`.
+/// Prompts for confirmation. Without a terminal, returns an error that tells the user to pass `--yes`.
 fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<bool> {
     let number = tokens(serials.len());
     if !std::io::stdin().is_terminal() {

@@ -81,7 +81,7 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
     let (page, size) = (request.page, request.page_size);
     let FoundTokens { mut tokens, owner_search_error } = token_search::search(client, &request, text).await?;
     if let Some(problem) = owner_search_error {
-        output::note(&format!("Owner logins were not searched: {problem}"));
+        output::note(&format!("Failed to search token owners: {problem}"));
     }
     token_search::sort(&mut tokens, request.sort_by.as_deref(), request.descending);
     let total = tokens.len();
@@ -101,7 +101,7 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
     // Fail like the server does: scripts keep paging until they get an error.
     anyhow::ensure!(
         page <= u64::try_from(pages)?.max(1),
-        "there is no page {page}, the list has {pages} pages"
+        "page {page} is out of range; the last page is {pages}"
     );
     let offset = usize::try_from(page - 1)?.saturating_mul(size);
     Ok(TokenPage {
@@ -168,7 +168,6 @@ fn as_json(token: &TokenRow) -> Value {
     value
 }
 
-/// Builds a request for one token.
 pub(super) fn by_serial(serial: &str) -> ShowRequest {
     ShowRequest { serial: Some(serial.to_owned()), ..ShowRequest::default() }
 }
@@ -176,7 +175,7 @@ pub(super) fn by_serial(serial: &str) -> ShowRequest {
 pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyhow::Result<()> {
     let page = client.show_tokens(&by_serial(serial)).await?;
     let Some(token) = page.rows.iter().find(|token| token.serial == serial) else {
-        anyhow::bail!("there is no token {serial}");
+        anyhow::bail!("token {serial} not found");
     };
     let value = as_json(token);
     match (format, value.as_object()) {

@@ -82,7 +82,7 @@ impl Challenges {
         let serial = &self.serial.serial;
         let challenges = client.token_challenges(serial, self.all).await?;
         if challenges.is_empty() && client.show_tokens(&by_serial(serial)).await?.rows.is_empty() {
-            not_found::report(format, &format!("there is no token {serial}"))?;
+            not_found::report(format, &format!("token {serial} not found"))?;
         }
         let status =
             |session: &Value| session.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();

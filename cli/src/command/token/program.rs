@@ -58,7 +58,7 @@ fn run(program: &Path, arguments: &[String], input: &str) -> anyhow::Result<Stri
         .spawn()
         .with_context(|| format!("cannot run {name}; install it, or pass its path with --program"))?;
     if let Some(mut stdin) = child.stdin.take() {
-        // A program that exits without reading its input reports its own error.
+        // Ignore write errors: if the tool exits without reading its input, it reports the problem itself.
         let _ = stdin.write_all(input.as_bytes());
     }
     let result = child.wait_with_output().with_context(|| format!("failed to wait for {name}"))?;

@@ -124,7 +124,7 @@ impl Limit {
         // The server ignores unknown serials, which would hide a typo.
         for serial in &serials {
             let page = client.show_tokens(&super::list::by_serial(serial)).await?;
-            anyhow::ensure!(!page.rows.is_empty(), "there is no token {serial}");
+            anyhow::ensure!(!page.rows.is_empty(), "token {serial} not found");
         }
         client.limit_tokens(&serials, &limits).await?;
         output::result(
@@ -162,7 +162,7 @@ impl SetRealms {
         if let Ok(known) = client.list_realms().await {
             for realm in &realms {
                 let name = realm.trim().to_lowercase();
-                anyhow::ensure!(known.iter().any(|known| known.name == name), "there is no realm {realm}");
+                anyhow::ensure!(known.iter().any(|known| known.name == name), "realm {realm} not found");
             }
         }
         client.set_token_realms(&self.serial, &realms).await?;
@@ -192,12 +192,12 @@ impl CopyArgs {
     }
 
     fn print_copied(&self, format: Format, description: &str) -> anyhow::Result<()> {
-        let text = format!("{} now has the {description} of {}", self.to, self.from);
+        let text = format!("{} now has the same {description} as {}", self.to, self.from);
         output::result(format, &text, &json!({ "from": self.from, "to": self.to }))
     }
 }
 
-/// The arguments of `set-pin` and `set-device-pin`.
+/// Arguments shared by `set-pin` and `set-device-pin`.
 #[derive(Args, Debug)]
 pub(crate) struct SetPin {
     /// Serial number

@@ -1,7 +1,7 @@
 //! Sessions with an SMS centre, or SMSC (SMPP 3.4, sections 2 and 3).
 //!
-//! Operators allow few concurrent sessions per account, often just one. So a node sends all messages over one session.
-//! It closes the session when idle, and after a few seconds in any case, because other nodes may be waiting.
+//! Operators allow few concurrent sessions per account, often just one, so a node sends all messages over one session.
+//! Because other nodes may be waiting, the session is closed once it is idle or a few seconds old.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -30,7 +30,7 @@ const GENERIC_NACK: u32 = 0x8000_0000;
 
 /// SMPP 3.4.
 const VERSION: u8 = 0x34;
-/// Length, command ID, status and sequence number.
+/// The header has four fields: length, command ID, status and sequence number.
 const HEADER_LEN: usize = 16;
 /// Maximum size of an incoming PDU.
 const PDU_MAX: u32 = 16 * 1024;
@@ -39,7 +39,6 @@ const PDU_MAX: u32 = 16 * 1024;
 const BUSY_STATUSES: [u32; 4] = [0x05, BIND_FAILED, 0x14, 0x58];
 /// Some SMSCs also return this if the account may not use the requested bind type.
 const BIND_FAILED: u32 = 0x0d;
-/// Delay before retrying a busy SMSC.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// Another attempt is made only if at least this much time is left before the deadline.
 const ATTEMPT_TIME_MIN: Duration = Duration::from_secs(1);
@@ -52,9 +51,9 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 const SESSION_AGE_MAX: Duration = Duration::from_secs(3);
 const COOLDOWN: Duration = Duration::from_secs(1);
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// Timeout for reading or writing one PDU. A session also ends if a request times out after this much silence.
+/// Timeout for reading or writing one PDU. A request timeout also ends the session if the SMSC was silent this long.
 const IO_TIMEOUT: Duration = Duration::from_secs(3);
-/// Limit on tracked accounts. Above it, accounts without a session are evicted.
+/// Maximum number of accounts to track before evicting those that have no session.
 const ACCOUNTS_MAX: usize = 100;
 
 /// This node's sessions, one per account.
@@ -176,7 +175,7 @@ async fn get_or_bind(
     account: &Account,
     shared: &SharedSlot,
 ) -> Result<(Session, bool), ProviderError> {
-    // The first caller binds on behalf of all others.
+    // Only the first caller binds; the others wait and then share its session.
     let Ok(mut slot) = timeout_at(settings.deadline - ATTEMPT_TIME_MIN, shared.lock()).await else {
         return Err(ProviderError::Busy("timed out waiting for a session".to_owned()));
     };

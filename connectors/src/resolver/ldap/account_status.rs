@@ -14,7 +14,7 @@ const NEVER: [i64; 3] = [0, -1, i64::MAX];
 const UNITS_PER_MILLISECOND: u64 = 10_000;
 const MILLISECONDS_FROM_1601_TO_1970: u64 = 11_644_473_600_000;
 
-/// Derives the account status from the two attributes.
+/// Derives the account status from `userAccountControl` and `accountExpires`.
 ///
 /// A missing attribute imposes no restriction, because proxies and the global catalog omit some. A non-numeric value
 /// fails closed.
@@ -49,7 +49,7 @@ mod tests {
         }
     }
 
-    /// 116444736000000000 is 1970 as a `FILETIME`.
+    /// 116444736000000000 is the Unix epoch as a Windows `FILETIME`.
     #[test]
     fn expiry_counts_from_1601() {
         for (expires, expected) in [

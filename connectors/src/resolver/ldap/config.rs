@@ -20,10 +20,9 @@ pub(super) const MEMBER_OF: &str = "memberOf";
 const SECRET_ATTRS: [&str; 6] =
     ["userPassword", "unicodePwd", "ntPwdHistory", "lmPwdHistory", "sambaNTPassword", "sambaLMPassword"];
 
-/// The permanent id of a directory user.
+/// The attribute that serves as a user's permanent ID.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum UidType {
-    /// The distinguished name.
     Dn,
     /// Active Directory's binary `objectGUID`, as 32 hex digits.
     ObjectGuid,
@@ -41,7 +40,6 @@ pub(super) struct LdapConfig {
     /// The service account for lookups; empty for anonymous.
     pub(super) bind_dn: String,
     pub(super) bind_password: SecretText,
-    /// The attribute that holds the login.
     pub(super) login_attribute: String,
     pub(super) filters: Filters,
     /// Maps LinOTP field names to LDAP attributes.
@@ -99,7 +97,7 @@ impl LdapConfig {
             size_limit: definition.limit("SIZELIMIT")?,
         };
         if !config.bind_dn.is_empty() && config.bind_password.expose().is_empty() {
-            // The server would treat it as an anonymous bind (RFC 4513, 5.1.2).
+            // The server would treat a DN without a password as an anonymous bind (RFC 4513, 5.1.2).
             let problem = "BINDDN requires BINDPW; leave both empty for an anonymous bind";
             return Err(DefinitionError::invalid("BINDPW", problem));
         }
@@ -116,7 +114,7 @@ impl LdapConfig {
         self.filters.active_directory || self.uid == UidType::ObjectGuid
     }
 
-    /// Returns the attributes requested when a user is looked up for a decision.
+    /// Returns the attributes to request when looking up a single user, including those that policies need.
     pub(super) fn lookup_attributes(&self) -> Vec<String> {
         let mut requested = self.base_attributes();
         requested.extend(self.policy_attributes.iter().cloned());
@@ -171,7 +169,7 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
         [("LDAPFILTER", filters.for_login("login")), ("LDAPSEARCHFILTER", filters.for_list(""))]
     {
         parse_filter(&filled)
-            .map_err(|()| DefinitionError::invalid(parameter, format!("{filled} is not an LDAP filter")))?;
+            .map_err(|()| DefinitionError::invalid(parameter, format!("{filled} is not a valid LDAP filter")))?;
     }
     Ok(filters)
 }
@@ -203,7 +201,7 @@ fn is_attribute(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.;_".contains(&b))
 }
 
-/// Parses `net` or `net;response`, in seconds. Zero or less means the maximum.
+/// Parses timeouts in seconds, given as `connect` or `connect;response`. Values of zero or less select `TIMEOUT_MAX`.
 fn timeouts(text: &str) -> Result<(Duration, Duration), DefinitionError> {
     let parse = |part: &str| match part.trim() {
         "" => Some(TIMEOUT_MAX),

@@ -1,6 +1,6 @@
 //! Connecting to a directory server and binding.
 //!
-//! Connections are opened here because the library would spend the whole timeout on a host's first address.
+//! This module opens its own sockets, because the LDAP library would spend the whole timeout on a host's first address.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv6Addr, SocketAddr};
@@ -64,7 +64,6 @@ pub(super) enum UserBindError {
     },
 }
 
-/// The account to bind as.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct BindCredentials<'a> {
     pub(super) dn: &'a str,
@@ -81,7 +80,6 @@ pub(super) struct Connector {
     unresponsive: UnresponsiveServers,
 }
 
-/// A parsed server URI.
 struct Server {
     host: String,
     port: u16,
@@ -106,7 +104,7 @@ impl Server {
 }
 
 impl Connector {
-    /// Prepares TLS without connecting.
+    /// Builds the TLS configuration. Does not connect yet.
     pub(super) fn new(config: &LdapConfig) -> Result<Self, TrustError> {
         let trust = match (config.verify_certificates, config.ca.as_str()) {
             (false, _) => Trust::Any,

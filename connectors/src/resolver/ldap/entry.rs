@@ -57,10 +57,10 @@ impl Entry {
         Some(Self { dn, attributes })
     }
 
-    /// Returns the values of an attribute, ignoring the case of its name. If it has two names, the requested one is
-    /// preferred.
+    /// Returns the values of an attribute, matching its name case-insensitively. The requested name takes precedence
+    /// over its alias.
     ///
-    /// In Active Directory `street` and `streetAddress` are distinct attributes.
+    /// This matters in Active Directory, where `street` and `streetAddress` are distinct attributes.
     fn values(&self, attribute: &str) -> &[Vec<u8>] {
         let find_by = |predicate: fn(&str, &str) -> bool| {
             self.attributes.iter().find(move |(name, _)| {
@@ -84,7 +84,7 @@ impl Entry {
         self.values(attribute).first().map(|value| value_to_string(attribute, value))
     }
 
-    /// Returns all values in a stable order, which servers do not guarantee: RDN values first, then alphabetically.
+    /// Returns all values, sorted because servers guarantee no order: RDN values first, then the rest alphabetically.
     pub(super) fn sorted_values(&self, attribute: &str) -> Vec<String> {
         let mut texts: Vec<String> =
             self.values(attribute).iter().map(|value| value_to_string(attribute, value)).collect();

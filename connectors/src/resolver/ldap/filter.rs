@@ -1,4 +1,4 @@
-//! LDAP search filters. All external input is escaped (RFC 4515), so that it can only ever be a value.
+//! LDAP search filters. All external input is escaped (RFC 4515) to prevent filter injection.
 
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -29,7 +29,6 @@ pub(super) struct Filters {
 }
 
 impl Filters {
-    /// Builds the filter for the user with this login.
     pub(super) fn for_login(&self, login: &str) -> String {
         // Substitute the time first, so that its placeholder is not replaced inside a login.
         self.with_current_time(&self.user).replace(LOGIN_PLACEHOLDER, &ldap_escape(login))
@@ -55,7 +54,6 @@ impl Filters {
     }
 }
 
-/// Builds an equality filter.
 pub(super) fn equals(attribute: &str, value: &str) -> String {
     format!("({attribute}={})", ldap_escape(value))
 }
@@ -70,7 +68,7 @@ pub(super) fn for_id(attribute: &str, id: &str) -> String {
     }
 }
 
-/// Removes whitespace between a filter's conditions, which other LDAP clients tolerate.
+/// Strips whitespace between a filter's conditions, since other LDAP clients accept filters that contain it.
 pub(super) fn strip_whitespace(filter: &str) -> String {
     let mut compact = String::with_capacity(filter.len());
     let mut rest = filter.trim();
@@ -216,7 +214,7 @@ mod tests {
             let text = Filters { active_directory, list, ..filters() }.for_list("");
             text.trim_matches(|c: char| !c.is_ascii_digit()).parse().unwrap()
         };
-        // 2020-01-01 in seconds since 1970, and as `w32tm` shows it in 100 ns since 1601.
+        // The constants are 2020-01-01 in Unix seconds and in 100 ns units since 1601 (as shown by `w32tm`).
         assert!(now(false) > 1_577_836_800 && now(false) < 1_577_836_800 * 4);
         assert!(now(true) > 132_223_104_000_000_000 && now(true) < 132_223_104_000_000_000 * 2);
     }

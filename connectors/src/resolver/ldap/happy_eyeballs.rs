@@ -19,7 +19,7 @@ use tokio::time::timeout;
 use super::unresponsive_servers::PendingAttempts;
 use crate::resolver::failure_cause::io_failure;
 
-/// Delay before the next address is also tried. With many addresses, it shrinks down to the minimum.
+/// Delay before trying the next address in parallel. It is reduced if there are many addresses.
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 const ATTEMPT_DELAY_MIN: Duration = Duration::from_millis(10);
 
@@ -31,12 +31,11 @@ pub(super) struct Addresses<'a> {
     in_flight: FuturesUnordered<ConnectFuture>,
     attempt_delay: Duration,
     waiting: &'a PendingAttempts<'a>,
-    /// The error from the first address that failed.
     first_error: Option<io::Error>,
 }
 
 impl<'a> Addresses<'a> {
-    /// Takes the addresses in the order to try them. All attempts start within half of `time`.
+    /// The addresses are tried in the given order, and all attempts start within the first half of `time`.
     pub(super) fn new(
         addresses: Vec<(String, SocketAddr)>,
         time: Duration,

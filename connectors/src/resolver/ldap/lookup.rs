@@ -78,7 +78,7 @@ impl LdapResolver {
         }
     }
 
-    /// Replaces a slow connection. A broken one has already been discarded.
+    /// Replaces a connection that is slow or broken. If it was broken, it has already been discarded.
     async fn replace_connection(
         &self,
         slow: &Connection,

@@ -46,7 +46,7 @@ pub(super) async fn first(ldap: &mut Ldap, query: &Query<'_>) -> Result<FoundEnt
     Ok(found)
 }
 
-/// Returns up to `limit` matching entries without paging. With 0, only `LIST_ENTRIES_MAX` applies.
+/// Returns up to `limit` matching entries without paging. If `limit` is 0, only `LIST_ENTRIES_MAX` applies.
 pub(super) async fn limited(
     ldap: &mut Ldap,
     query: &Query<'_>,

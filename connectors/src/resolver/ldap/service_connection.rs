@@ -30,13 +30,13 @@ const SEARCH_TIMEOUTS_MAX: u32 = 3;
 const IDLE_MAX: Duration = Duration::from_secs(60);
 /// A connection idle for this long may be stale.
 const STALE_AFTER: Duration = Duration::from_secs(2);
-/// Delay before retrying a rejected service account, so that the directory does not lock it.
+/// Delay before retrying a rejected service account bind, to avoid locking the account.
 const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// The component that a timeout is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TimeoutSource {
-    /// The connection broke, or too little time was left.
+    /// Nothing is penalised: the connection broke, or the request had too little time left.
     Neither,
     /// The connection or its IP address is at fault. The next connection uses another address, if there is one.
     Connection,
@@ -44,7 +44,6 @@ pub(super) enum TimeoutSource {
     Server,
 }
 
-/// The result of a user's bind.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum BindOutcome {
     Accepted,
@@ -65,7 +64,7 @@ pub(super) struct Servers {
     next_connection_id: AtomicU64,
 }
 
-/// The shared connection, or why there is none.
+/// The state of the shared connection.
 #[derive(Default)]
 enum ServiceConnection {
     #[default]
@@ -110,7 +109,7 @@ impl std::fmt::Debug for ServiceConnection {
 }
 
 impl Servers {
-    /// Prepares TLS without connecting.
+    /// Builds the TLS configuration. Does not connect yet.
     pub(super) fn new(config: LdapConfig, backoff: Arc<Backoff>) -> Result<Self, TrustError> {
         let connector = Connector::new(&config)?;
         if !config.uses_tls() {
@@ -205,7 +204,7 @@ impl Servers {
         self.connect_one_of(&uris).await
     }
 
-    /// Like [`Self::connect`], including blocked servers.
+    /// Like [`Self::connect`], but also tries blocked servers.
     pub(super) async fn connect_ignoring_backoff(&self) -> Result<Connection, DirectoryError> {
         let uris: Vec<&str> = self.config.uris.iter().map(String::as_str).collect();
         self.connect_one_of(&uris).await
@@ -269,7 +268,7 @@ impl Servers {
 
     /// Checks a password by binding to the first reachable server.
     ///
-    /// After a timeout the password is not sent to another server, where a wrong one would count a second time.
+    /// Does not fail over after a timeout, because a wrong password would then count as two failed logins.
     pub(super) async fn bind_as(
         &self,
         dn: &str,
@@ -328,8 +327,8 @@ impl Servers {
 
     /// Discards the shared connection after it broke or a search timed out.
     ///
-    /// Concurrent searches on one connection count as one timeout. After several, a server that accepts connections
-    /// but does not respond to searches on any address is blocked.
+    /// Concurrent searches on one connection count as a single timeout. If searches keep timing out on all of a
+    /// server's addresses, the server is blocked even though it accepts connections.
     pub(super) async fn discard(&self, connection: &Connection, source: TimeoutSource, sent_at: Instant) {
         let mut slot = self.service.lock().await;
         if !matches!(&*slot, ServiceConnection::Open(current) if current.id == connection.id) {

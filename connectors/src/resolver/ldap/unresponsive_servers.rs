@@ -67,7 +67,7 @@ impl UnresponsiveServers {
         self.records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Sorts the unresponsive servers last.
+    /// Moves unresponsive servers to the end of the list.
     pub(super) fn sort_by_health<S>(&self, servers: Vec<(String, S)>, now: Instant) -> Vec<(String, S)> {
         let records = self.records();
         let mut all = servers;
@@ -124,7 +124,7 @@ mod tests {
         assert!(tracker.is_unresponsive("b", after(4)) && !tracker.is_unresponsive("c", after(4)));
     }
 
-    /// Otherwise the next request would wait for the same servers again.
+    /// If these timeouts were not recorded, the next request would wait for the same slow servers.
     #[test]
     fn overdue_attempts_count_as_timeouts_on_cancellation() {
         let tracker = UnresponsiveServers::default();

@@ -17,7 +17,7 @@ use crate::resolver::failure_cause::io_cause;
 /// Maximum file size: 64 MiB, enough for over half a million users.
 pub const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// A file modified within this window is reloaded at the next check.
+/// If the file was modified less than this long before it was read, the next check reloads it.
 ///
 /// Timestamps only advance with the kernel's timer tick (up to 10 ms), so a second write might go unnoticed.
 const SETTLING_TIME_NS: i128 = 50_000_000;
@@ -58,7 +58,7 @@ impl LoadError {
     }
 }
 
-/// Metadata that reveals whether a file has changed without reading it.
+/// File metadata used to detect changes without reading the contents.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct FileStamp {
     device: u64,
@@ -113,7 +113,6 @@ impl Snapshot {
     }
 }
 
-/// Reads the file at `path` for the resolver `name`.
 pub(super) fn load(path: &Path, name: &str) -> Snapshot {
     match read(path) {
         Ok((metadata, bytes)) => {

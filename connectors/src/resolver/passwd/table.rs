@@ -1,4 +1,4 @@
-//! The users of one password file: lines, lookup tables and search.
+//! Parses a passwd file and indexes its users for lookup and search.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -152,10 +152,9 @@ impl User {
 /// Logins and names are normalised to Unicode form NFC, both in the file and in searches. Ids are left as they are,
 /// since tokens are stored with them.
 pub(super) struct Table {
-    /// Ordered by the first appearance of their ids.
+    /// In the order in which their IDs first appear in the file.
     users: Vec<User>,
     by_login: HashMap<Box<str>, usize>,
-    /// Logins that several users share.
     duplicate_logins: HashMap<Box<str>, Vec<usize>>,
     by_uid: HashMap<Box<str>, usize>,
     content_hash: [u8; 32],
@@ -205,7 +204,7 @@ impl Table {
                         tracing::warn!(
                             resolver.name = resolver,
                             line,
-                            "duplicate login in password file, so it matches no user"
+                            "duplicate login in password file; users with this name cannot log in"
                         );
                     }
                 }
@@ -315,9 +314,9 @@ enum Criterion {
     /// Matches one part of the GECOS field.
     Part(for<'a> fn(&Gecos<'a>) -> &'a str, TextPattern),
     Uid(NumberPattern),
-    /// A user id pattern that is not a number.
+    /// Matches nothing. Used for a user ID pattern that is not numeric.
     Never,
-    /// An unknown field. It does not restrict the search: browsers add parameters of their own.
+    /// Matches everything. Used for unknown fields, because browsers send extra parameters.
     Always,
 }
 
@@ -377,7 +376,7 @@ mod tests {
         gecos("Alice Berg,Room 5,0171,0301", ["Alice", "Berg", "0171", "0301", ""]);
         gecos("Alice Berg,,,,a@b.example", ["Alice", "Berg", "", "", "a@b.example"]);
         gecos("Alice Berg,,1,2,a@b.example,x,c@d.example,y", ["Alice", "Berg", "1", "2", "c@d.example"]);
-        // An address in one of the first four parts is ignored.
+        // An e-mail address in one of the first four parts is ignored.
         gecos("Alice Berg,a@b.example,1,2", ["Alice", "Berg", "1", "2", ""]);
     }
 
@@ -452,7 +451,7 @@ mod tests {
         assert_eq!(ids("bob"), ["2"], "two lines with the same ID should be one user");
     }
 
-    /// `ü` is U+00FC, or U+0075 and U+0308; macOS writes the latter.
+    /// `ü` can be encoded as U+00FC or as U+0075 U+0308. macOS uses the latter.
     #[test]
     fn logins_are_unicode_normalized() {
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");

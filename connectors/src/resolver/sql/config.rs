@@ -158,7 +158,7 @@ impl Server {
         Ok(self)
     }
 
-    /// Describes the server for messages, without credentials.
+    /// Returns the server's address, without credentials, for use in messages.
     pub(super) fn address(&self) -> String {
         let Self { dialect, host, port, database, .. } = self;
         match dialect {
@@ -189,8 +189,8 @@ impl UrlParts {
             DefinitionError::invalid("Connect", problem)
         })?;
         if url.password().is_some() {
-            // The URL is stored and displayed in plaintext.
-            let problem = "put the password in the parameter Password, which is stored encrypted";
+            // Reject a password in the URL, because the URL is stored and displayed in plaintext.
+            let problem = "put the password in the Password parameter, which is stored encrypted";
             return Err(DefinitionError::invalid("Connect", problem));
         }
         Ok(Self {

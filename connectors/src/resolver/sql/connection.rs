@@ -80,8 +80,8 @@ impl Options {
     }
 }
 
-/// Returns true if TLS itself failed, rather than the connection, which an attacker could cut. The drivers report
-/// handshake errors as I/O errors.
+/// Returns true if the error comes from TLS itself. A dropped connection does not count, because an attacker could
+/// cause one. The drivers report both as I/O errors.
 fn is_tls_error(error: &sqlx::Error) -> bool {
     if let sqlx::Error::Io(error) = error {
         return error.get_ref().is_some_and(|inner| inner.is::<rustls::Error>());
@@ -117,7 +117,7 @@ fn postgres(server: &Server, encryption: Encryption) -> PgConnectOptions {
         .username(&server.user)
         .password(server.password.expose())
         .application_name("tessera")
-        // PgBouncer rejects this setting, and all values are read as text.
+        // Do not send `extra_float_digits`: PgBouncer rejects it, and it is not needed because values are read as text.
         .extra_float_digits(None)
         // Cached statements do not work behind PgBouncer, which may switch server connections.
         .statement_cache_capacity(0)
@@ -201,8 +201,8 @@ impl Connection {
 
 /// Like [`rows`], but safe with `PgBouncer`, which may run each transaction on a different server connection.
 ///
-/// So a statement must not be prepared in one transaction and used in the next: another client's statement may have the
-/// same name there.
+/// A statement must therefore be prepared and run in the same transaction. On another connection, its name could refer
+/// to another client's statement.
 async fn pgbouncer_safe_rows(
     connection: &mut PgConnection,
     statement: &Statement,

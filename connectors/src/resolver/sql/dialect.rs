@@ -55,7 +55,7 @@ impl Dialect {
 
     /// Builds an equality condition. Casts the value rather than the column, so that an index can be used.
     ///
-    /// Databases differ in which strings they convert, so the caller compares the resulting row again.
+    /// Databases convert strings differently, so the caller must check that the returned row really matches.
     pub(super) fn equals(self, column: &Column, value: &str) -> String {
         let name = &column.name;
         match (self, column.kind.as_str()) {
@@ -67,7 +67,7 @@ impl Dialect {
             (Self::Postgres, "INT2" | "INT4" | "INT8") => format!("{name} = CAST({value} AS INT8)"),
             (Self::Postgres, "UUID") => format!("{name} = CAST({value} AS UUID)"),
             (Self::Postgres, "CHAR") => format!("{name} = CAST({value} AS BPCHAR)"),
-            // The extension for case-insensitive text.
+            // `citext` is PostgreSQL's case-insensitive text type.
             (Self::Postgres, "citext") => format!("{name} = CAST({value} AS citext)"),
             (Self::Postgres | Self::Sqlite, _) => format!("{} = {value}", self.cast_to_text(&column.name)),
         }
@@ -75,7 +75,7 @@ impl Dialect {
 
     /// Builds an expression that tests whether a row's value compares case-insensitively; `None` for non-text columns.
     ///
-    /// This probes the collation by comparison, because every database describes collations differently.
+    /// Uses a test comparison instead of reading the collation, which every database describes differently.
     pub(super) fn ignores_case(self, column: &Column) -> Option<String> {
         let name = &column.name;
         let has_letters = match self {

@@ -43,8 +43,8 @@ pub(super) fn to_failure(error: &sqlx::Error) -> ResolverFailure {
     ResolverFailure::other(text)
 }
 
-/// Like `to_failure`, for the statement that only lists the table's columns. `SQLite` has no specific code for a
-/// missing table, but its generic code can mean nothing else there.
+/// Like `to_failure`, but for the query that lists the table's columns. `SQLite` has no error code for a missing table,
+/// but that is the only possible cause of a generic error from this query.
 pub(super) fn schema_failure(error: &sqlx::Error) -> ResolverFailure {
     let failure = to_failure(error);
     let is_generic = error.as_database_error().is_some_and(|error| {

@@ -21,7 +21,7 @@ use super::queries::{Row, Statement, Table, schema_queries};
 use crate::backoff::Backoff;
 use crate::resolver::hedge::hedged;
 
-/// Limit on concurrent lookups. Each uses one connection, or two while the first one hangs.
+/// Maximum number of concurrent lookups. Each uses one connection, plus a second if the first one hangs.
 const LOOKUPS_MAX: usize = 10;
 /// Limit on concurrent listings and tests. They use separate connections, so that they do not block lookups.
 const LISTS_MAX: usize = 2;
@@ -146,7 +146,7 @@ impl Database {
                 Ok((table, rows))
             }
             Ok(Err(error)) => Err(self.unusable_error(&error)),
-            // Not the server's fault: a pooled connection may be stale, and a queued lookup had too little time.
+            // Do not blame the server: the pooled connection may be stale, or queueing left too little time.
             Err(_) if !is_new || left < QUERY_TIME_MIN => Err(self.timeout_error()),
             Err(_) => Err(self.record_timeout()),
         }
@@ -183,7 +183,7 @@ impl Database {
         self.query_ignoring_backoff(build).await
     }
 
-    /// Like [`Self::list`], even if the server is blocked.
+    /// Like [`Self::list`], but runs even if the server is blocked.
     pub(super) async fn query_ignoring_backoff(
         self: &Arc<Self>,
         build: impl Fn(&Table) -> Statement,
@@ -317,7 +317,7 @@ impl Database {
         );
     }
 
-    /// Records a timeout on a new connection. After several, the server is blocked even if it accepts connections.
+    /// Records a timeout on a new connection. Repeated timeouts block the server, even if it accepts connections.
     fn record_timeout(&self) -> DatabaseError {
         let problem = "lookup timed out; is the table missing an index?";
         if self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= TIMEOUTS_MAX {

@@ -48,8 +48,8 @@ fn quoted(config: &SqlConfig) -> String {
     parts.collect::<Vec<_>>().join(".")
 }
 
-/// Statements that return no rows, only the table's columns. The second is for accounts that may read only some of
-/// them.
+/// Builds two queries that return the table's columns but no rows. The second is a fallback for database accounts that
+/// may read only some columns.
 pub(super) fn schema_queries(config: &SqlConfig) -> [String; 2] {
     let table = quoted(config);
     let columns: Vec<String> =
@@ -94,7 +94,7 @@ impl Table {
         } else {
             let known: Vec<&str> = columns.iter().map(|(name, _)| name.as_str()).collect();
             format!(
-                "the table {} has no column {}; it has {}",
+                "the table {} has no column {}; available columns: {}",
                 config.table,
                 missing.join(", "),
                 known.join(", ")
@@ -110,12 +110,10 @@ impl Table {
         Ok(Self { dialect, source, fields, user_id, username, password, missing })
     }
 
-    /// Finds the user with this login.
     pub(super) fn by_login(&self, login: &str) -> Statement {
         self.select_by(&self.select_list(), &self.username, login)
     }
 
-    /// Finds the user with this id.
     pub(super) fn by_id(&self, id: &UserId) -> Statement {
         self.select_by(&self.select_list(), &self.user_id, id.as_str())
     }
@@ -180,7 +178,7 @@ impl Table {
         }
     }
 
-    /// Returns the select list: the fields, followed by whether the login is case-insensitive.
+    /// Builds the `SELECT` list: the mapped fields, plus a flag that is set if the login is case-insensitive.
     fn select_list(&self) -> String {
         let fields = self.fields.iter().map(|(_, column)| column.name.clone());
         let columns: Vec<String> = fields
@@ -217,7 +215,7 @@ impl Table {
         Some(UserEntry { ignores_case, ..UserEntry::new(user_id, login, attributes) })
     }
 
-    /// Returns true if the user really has this login. For a numeric column, MySQL converts non-numeric text to 0.
+    /// Double-checks the login, because MySQL converts non-numeric text to 0 when comparing it with a numeric column.
     pub(super) fn matches_login(&self, user: &UserEntry, login: &str) -> bool {
         !self.username.is_number() || user.login == login
     }

@@ -41,7 +41,7 @@ pub struct InvalidSuite(pub &'static str);
 pub struct Suite {
     text: Box<str>,
     pub hash: HashAlgorithm,
-    /// Response length in digits; 0 means the full number.
+    /// Response length in digits; 0 keeps all digits.
     pub digits: u32,
     /// `C`: whether the input includes a counter.
     pub counter: bool,

@@ -78,7 +78,7 @@ pub struct PairingResponse {
     pub address: String,
 }
 
-/// Returns the number of the server key pair that a response was encrypted for.
+/// Returns the partition number, which identifies the server key that the response was encrypted for.
 pub fn partition_of(answer: &str) -> Result<u32, PhoneError> {
     let bytes = decode_response(answer)?;
     let number = bytes.get(1..5).and_then(|bytes| bytes.first_chunk::<4>()).ok_or(PhoneError::Malformed)?;

@@ -22,7 +22,7 @@ pub enum QrContent<'a> {
     FreeText(&'a str),
     /// The first challenge after pairing. Carries the serial number.
     Pairing(&'a str),
-    /// A login at a server, `login@server`.
+    /// A login request, in the form `login@server`.
     Login(&'a str),
 }
 

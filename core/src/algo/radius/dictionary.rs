@@ -61,15 +61,15 @@ const ATTRIBUTES: [(&str, u32, u8, ValueType); 26] = [
 /// An attribute that can be added to an Access-Accept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReplyAttribute {
-    /// 0 for standard attributes.
+    /// The vendor ID, or 0 for standard attributes.
     vendor: u32,
     kind: u8,
     value_type: ValueType,
 }
 
 impl ReplyAttribute {
-    /// Looks up an attribute by case-insensitive name, or parses `26.vendor.type`. The latter is a string unless
-    /// followed by `:integer` or `:ipaddr`.
+    /// Looks up an attribute by name (ignoring case) or in the numeric form `26.vendor.type`. The numeric form has a
+    /// string value unless it ends in `:integer` or `:ipaddr`.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         if let Some(&(_, vendor, kind, form)) =
@@ -95,7 +95,6 @@ impl ReplyAttribute {
         ATTRIBUTES.iter().map(|(name, ..)| *name)
     }
 
-    /// Returns true if the attribute may occur more than once in a reply.
     #[must_use]
     pub fn is_repeatable(self) -> bool {
         self.value_type == ValueType::RepeatedText

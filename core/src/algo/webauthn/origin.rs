@@ -20,8 +20,8 @@ pub fn from_url(url: &str) -> Option<String> {
     secure_host(origin).map(|_| origin.to_owned())
 }
 
-/// Returns true if `origin` is a bare host name. The Windows credential provider has no browser and signs the computer
-/// name or the relying party ID instead.
+/// Returns true if `origin` is a bare host name. The Windows credential provider does not run in a browser, so it uses
+/// the computer name or the relying party ID as the origin.
 ///
 /// A web page cannot produce such an origin, because browsers always send a scheme or `null`. A program with direct
 /// access to the authenticator could claim any origin anyway.

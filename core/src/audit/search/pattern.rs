@@ -6,7 +6,7 @@ use super::Column;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Token {
-    /// A byte, in lower case if it is an ASCII letter.
+    /// A literal byte. ASCII letters are stored in lower case.
     Byte(u8),
     AnyChar,
     AnyString,
@@ -64,7 +64,6 @@ impl Pattern {
         (*last == Token::AnyString && plain).then_some(before.len())
     }
 
-    /// Returns the longest run without wildcards.
     fn longest_literal(&self) -> Vec<u8> {
         let parts = self.tokens.split(|token| !matches!(token, Token::Byte(_)));
         let longest = parts.max_by_key(|part| part.len()).unwrap_or_default();
@@ -157,7 +156,7 @@ impl Condition {
     pub fn matches(&self, text: &str) -> bool {
         self.any_of.iter().any(|pattern| pattern.matches(text))
     }
-    /// Returns a match flag for each of the concatenated strings. `ends` holds their end offsets.
+    /// Returns a match flag for each string. `texts` holds the strings back to back, and `ends` their end offsets.
     ///
     /// Scans the whole buffer for each pattern's longest literal, then checks only the strings that contain it.
     #[must_use]

@@ -2,8 +2,8 @@
 //!
 //! Administrator sessions are signed tokens, so there are no records to delete. Instead, a [`SignedOutV1`] record
 //! invalidates all sessions that started at or before its timestamp. It is keyed by administrator, or by resolver to
-//! cover all of that resolver's administrators. When keyed by session ID, it records the latest sign-out that the
-//! session itself triggered and is therefore exempt from.
+//! cover all of that resolver's administrators. A record keyed by session ID is an exemption: it keeps that session
+//! valid after the sign-out that it triggered itself.
 
 use std::collections::BTreeSet;
 
@@ -59,9 +59,9 @@ pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
     has_ended(&mut |key| state.record(key).map(|slot| slot.record), session)
 }
 
-/// Returns the timestamp for a sign-in or sign-out: now, but always after the last sign-out, despite clock skew.
+/// Returns the timestamp for a sign-in or sign-out: the current time, moved past the last sign-out if clocks differ.
 pub(crate) fn next_timestamp(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
-    // Keys that a decision reads are written to the log, so older members must be able to decode them.
+    // Every key read here ends up in the Raft log, so skip the read while older members cannot decode the key.
     if format_level(cx) < GUARDS_LEVEL {
         return cx.facts.now;
     }

@@ -88,7 +88,7 @@ fn existing_admin_key(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
     let key = Key::Admin(AdminLogin::from(login));
     match cx.view.get(&key) {
         Some(_) => Ok(key),
-        None => Err(Refusal::Other(format!("there is no local administrator '{login}'")).into()),
+        None => Err(Refusal::Other(format!("local administrator '{login}' not found")).into()),
     }
 }
 

@@ -9,9 +9,7 @@ use crate::secret::SecretText;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangeOwnPassword {
-    /// The `old_password` parameter.
     pub old: Option<SecretText>,
-    /// The `new_password` parameter.
     pub new: Option<SecretText>,
 }
 

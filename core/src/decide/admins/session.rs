@@ -24,8 +24,8 @@ use crate::user::{AdminLogin as Login, Owner, RealmName, ResolverSpec, UserEntry
 /// Name of the cluster secret that signs session tokens.
 pub const SIGNING_KEY: &str = "jwt";
 
-/// The hash checked when a local administrator does not exist, so that the reply takes the same time. It has the same
-/// parameters as real ones (argon2id, 19 MiB, 2 passes); no known password matches it.
+/// A dummy hash that is checked for unknown local administrators, so that timing does not reveal which ones exist. It
+/// has the same parameters as real hashes (argon2id, 19 MiB, 2 passes), and no known password matches it.
 const DUMMY_HASH: &str =
     "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5cyBzYWx0IDE2$bm9ib2R5IGtub3dzIHRoZSBwYXNzd29yZCBvZiB0aGk";
 
@@ -174,7 +174,7 @@ impl AdminLogin {
 }
 
 /// Builds an administrator from a resolver entry. A resolver may accept several spellings of a login, so permissions
-/// are based on the stored one.
+/// are based on the spelling stored in the resolver.
 fn administrator_from_entry(entry: &UserEntry, input: &str, resolver: &ResolverSpec) -> Administrator {
     let login = if entry.login.is_empty() { input } else { &entry.login }.to_owned();
     Administrator {
@@ -250,7 +250,7 @@ impl Request for RevalidateAdmin {
     fn decide(&self, cx: &mut Context<'_>) -> Result<AdminStatus, Stop> {
         let Administrator { login, resolver, .. } = &self.0;
         let entry = match user_by_login(cx, resolver, login) {
-            // An ambiguous login name counts as a deleted account, because none of its users can log in.
+            // Treat an ambiguous login name as a deleted account, since no user can log in with it.
             Ok(UserLookup::Absent) | Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => {
                 return Ok(AdminStatus::Gone);
             }
@@ -272,7 +272,7 @@ impl Request for RevalidateAdmin {
     }
 }
 
-/// Returns a value that changes with the user ID and, if the resolver can detect it, with the password.
+/// Returns a value that changes when the user ID changes, or when the password does (if the resolver can tell).
 fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
     let fingerprint =
@@ -450,7 +450,7 @@ mod tests {
         assert_eq!(state.run(&alice), Ok(AdminStatus::Unknown));
     }
 
-    /// Version 0.1.0 started sessions under the login as typed, even if the resolver ignores case.
+    /// Version 0.1.0 stored the login in the session exactly as typed, even for case-insensitive resolvers.
     #[test]
     fn revalidation_returns_the_canonical_login() {
         let mut state = state();

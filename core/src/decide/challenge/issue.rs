@@ -118,8 +118,8 @@ fn challenge_token(
 
 /// Reuses the open challenge during the token's resend cooldown, instead of sending another message.
 ///
-/// The request gets a copy with a new id and the original timestamps. Sharing the original id would let it claim a
-/// push confirmation meant for the other login.
+/// The request gets a copy with a new ID and the original timestamps. If the two logins shared an ID, one could use a
+/// push confirmation meant for the other.
 fn reuse_open_challenge(
     cx: &mut Context<'_>,
     target: &TokenToChallenge,
@@ -141,8 +141,8 @@ fn reuse_open_challenge(
     Some(NewChallenge { message: message.to_owned(), data: String::new(), attributes })
 }
 
-/// Evicts open transactions of the token's owner to stay within the limit. Expired ones go first, then the same
-/// caller's, so that a flood from one source does not affect the user's other logins.
+/// Evicts the token owner's open transactions that exceed the limit. Expired transactions go first, then those opened
+/// by this caller, so that a flood from one source does not affect the user's other logins.
 fn evict_excess(cx: &mut Context<'_>, target: &TokenToChallenge, auth: AuthContext<'_>) {
     let configuration = cx.view.configuration();
     let tokens = match &target.token.owner {

@@ -17,7 +17,7 @@ use crate::record::{
 use crate::token::forward;
 use crate::user::{RealmName, Serial, TransactionId};
 
-/// How long an origin record is kept after its challenges expire, so that it is never removed before them.
+/// Extra lifetime of an origin record, to ensure that it outlives its challenges.
 const MARGIN_SECONDS: u64 = 60;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! Online rotation of the cluster key.
 //!
-//! The current key is the one that encrypts the replicated key check. [`SwitchKey`] re-encrypts the check with the new
-//! key. From that revision on, [`crate::decide::decide`] ensures that earlier decisions that write an encrypted secret
-//! conflict. [`Reseal`] then re-encrypts all other secrets in batches, each an ordinary transaction that conflicts with
-//! concurrent changes to its records. Progress is visible in the records, so any node can resume after a crash.
+//! The current key is the one that encrypts the replicated key check record. Once [`SwitchKey`] has re-encrypted that
+//! record, [`crate::decide::decide`] ensures that any in-flight decision that writes a secret fails with a conflict.
+//! [`Reseal`] then re-encrypts the other secrets in batches. Each batch is an ordinary transaction, so it conflicts
+//! with concurrent changes. The records themselves show the progress, so any node can resume after a crash.
 //!
 //! PIN hashes cannot be recomputed without the PIN. Their key is derived one-way from the cluster key, so on rotation
 //! the old PIN key is stored as an encrypted cluster secret. The old cluster key is then no longer needed.
@@ -45,7 +45,7 @@ impl Request for SwitchKey {
         let from = check.secret.key;
         cx.audit.action_detail = format!("key {} -> {}", from.0, self.to.0).into();
         if cx.facts.keyring.check_value(self.to).is_none() {
-            return Err(Refusal::Other(format!("this node does not hold key {}", self.to.0)).into());
+            return Err(Refusal::Other(format!("this node does not have key {}", self.to.0)).into());
         }
         if from != self.to {
             let text = cx.facts.keyring.open(Purpose::Cluster, KEY_CHECK, &check.secret)?;
@@ -164,8 +164,8 @@ fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> 
     found
 }
 
-/// Returns the keys of up to `limit` records that hold a secret not encrypted with `current`, in order, starting after
-/// `after`. Scans all remaining records if none match.
+/// Finds up to `limit` records with a secret that is not encrypted with `current`, and returns their keys in order.
+/// The scan starts after `after` and runs to the end if nothing matches.
 #[must_use]
 pub fn stale_records(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: usize) -> Vec<Key> {
     let mut found = Vec::new();

@@ -156,7 +156,7 @@ impl Request for InviteNode {
             && !matches!(nodes.nodes.get(&old), Some(NodeEntry::Member(_)))
         {
             let member_ids = format_id_list(members(&nodes));
-            return Err(rejection(format!("node {old} cannot be replaced: the members are {member_ids}")));
+            return Err(rejection(format!("node {old} cannot be replaced; current members: {member_ids}")));
         }
         nodes.retire_stale_invitations(now, self.replaces);
         if nodes.nodes.values().filter(|entry| !matches!(entry, NodeEntry::Retired(_))).count() >= MEMBERS_MAX
@@ -313,7 +313,7 @@ impl Request for RetireNode {
             Some(NodeEntry::Member(_) | NodeEntry::Expected | NodeEntry::Invited(_)) => {}
             None => {
                 return Err(rejection(format!(
-                    "there is no node {id} to remove: the members are {member_ids}"
+                    "cannot remove unknown node {id}; current members: {member_ids}"
                 )));
             }
         }
@@ -459,7 +459,7 @@ mod tests {
         let mut state = bootstrapped();
         let replacing = |old| InviteNode { replaces: Some(old), ..InviteNode::default() };
         assert!(
-            matches!(state.run(&replacing(2)), Err(Refusal::Other(text)) if text.contains("members are 1"))
+            matches!(state.run(&replacing(2)), Err(Refusal::Other(text)) if text.contains("members: 1"))
         );
         state.run(&node(2, 2)).unwrap();
         let first = state.run(&replacing(2)).unwrap();

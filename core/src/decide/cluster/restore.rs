@@ -1,8 +1,8 @@
 //! Prepares state restored from a backup for use in a new cluster.
 //!
-//! Counters keep their values unless the operator requests a margin. Without one, an OTP used after the backup was
-//! taken can be replayed. Data that is always unsafe is not restored: open challenges may have been answered since, and
-//! administrator sessions and API keys may have been revoked.
+//! Counters are advanced only at the operator's request. If they are not, an OTP used after the backup was taken can be
+//! replayed. Open challenges, administrator sessions and API keys are always invalidated, because they may have been
+//! answered or revoked since the backup.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -88,7 +88,6 @@ impl Request for Restore {
     }
 }
 
-/// Returns true if a record is kept in the new cluster.
 const fn survives_restore(key: &Key) -> bool {
     match key {
         Key::Token(_)

@@ -134,7 +134,7 @@ pub fn split_login(text: &str) -> (&str, Option<&str>) {
 }
 
 impl ParsedUser<'_> {
-    /// Returns the fallback for a login name that was not found: the part after the last `@` is taken as the realm.
+    /// Splits the login name again, treating the part after the last `@` as the realm. Used if the first lookup fails.
     #[must_use]
     fn resplit(self) -> Option<Self> {
         if self.has_realm_param || self.resolver.is_some() {

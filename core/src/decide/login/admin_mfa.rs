@@ -30,7 +30,6 @@ pub struct SecondFactor {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecondFactorResult {
-    /// No second factor is required.
     NotNeeded,
     Accepted,
     Rejected,

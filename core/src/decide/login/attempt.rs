@@ -317,8 +317,8 @@ impl<'a> TokenChecker<'a> {
         found
     }
 
-    /// Checks the PIN, then the OTP if the PIN is correct. With a resolver password the order is reversed, so that
-    /// guessing does not lock directory accounts.
+    /// Checks the PIN and, if it is correct, the OTP. If the PIN is the user's directory password, the OTP is checked
+    /// first, so that an attacker cannot lock the directory account by guessing.
     fn authenticate(
         &mut self,
         cx: &mut Context<'_>,
@@ -366,7 +366,7 @@ impl<'a> TokenChecker<'a> {
         })
     }
 
-    /// Accepts PIN plus OTP, or the bare OTP if a transaction is given. Either answers the newest challenge.
+    /// Checks the input as PIN plus OTP. If that fails and a transaction ID was sent, tries it as a challenge response.
     fn check_otp_or_response(
         &mut self,
         cx: &mut Context<'_>,
@@ -520,8 +520,8 @@ impl<'a> TokenChecker<'a> {
         if self.pins.accepts(cx, subject.serial, subject.token, split.pin)? {
             return Ok(true);
         }
-        // A space before the OTP may or may not be part of the PIN. Never retry against a resolver, which may count
-        // wrong passwords.
+        // A space before the OTP may or may not be part of the PIN, so try both. Directory passwords are tried only
+        // once, because the directory may count failed attempts.
         match split.trimmed_pin() {
             Some(pin)
                 if subject.rules().profile().ignores_whitespace

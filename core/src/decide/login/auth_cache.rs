@@ -121,7 +121,7 @@ impl<'a> CacheSlot<'a> {
         Ok(false)
     }
 
-    /// Caches a successful login unless it answered a challenge, as SMS codes do even without a transaction id.
+    /// Caches a successful login, unless it was a challenge response. An SMS code always counts as one.
     fn store(self, cx: &mut Context<'_>, verdict: &Verdict) {
         let Some(used) = verdict.token.as_ref().filter(|_| verdict.accepted) else { return };
         let Some(token) = cx.view.token(&used.serial) else { return };

@@ -83,9 +83,9 @@ impl LoginUser {
 
     /// Like [`Self::find`], for a request that may answer a challenge.
     ///
-    /// Some clients omit the realm when answering. For the client that opened the challenge, the name refers to the
-    /// owner of the challenged token. For any other client it refers to the default realm, and must not authenticate a
-    /// different user with the same name.
+    /// Some clients omit the realm when answering. If this client opened the challenge, the login name is resolved to
+    /// the owner of the challenged token. Other clients get the default realm, where the response must not authenticate
+    /// a different user with the same name.
     pub(crate) fn find_for_transaction(
         cx: &mut Context<'_>,
         params: &UserParams,

@@ -1,8 +1,8 @@
 //! Automatically assigns a token at login to a user who has none.
 //!
-//! A realm may have many unassigned tokens, so the scan does not record them as preconditions. The preconditions are
-//! the user's lack of tokens, the realm's token index and the assigned token itself, so two users cannot get the same
-//! token.
+//! A realm may have many unassigned tokens, so the scan does not record them as preconditions. The commit requires only
+//! that the user still has no tokens, and that the realm's token index and the chosen token are unchanged. This is
+//! enough to prevent two users from getting the same token.
 
 use crate::decide::login::verdict::UsedToken;
 use std::collections::{BTreeMap, BTreeSet};
@@ -217,7 +217,6 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
     Ok(found.and_then(|hit| require_unchanged(cx, hit)))
 }
 
-/// Returns the token's usage record if the token is usable.
 fn usage_if_usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Option<Arc<UsageV1>> {
     let usage = cx.view.unrecorded().usage(serial);
     let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };

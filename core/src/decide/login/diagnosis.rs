@@ -24,7 +24,6 @@ use crate::time::UnixMillis;
 use crate::token::forward;
 use crate::user::{RealmName, Serial};
 
-/// A request to explain why a user cannot log in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnose {
     pub user: UserParams,
@@ -34,7 +33,7 @@ pub struct Diagnose {
 
 /// The reason a user or token cannot log in.
 ///
-/// Variants are ordered by how close the token is to working. With several tokens, the lowest variant is reported.
+/// Variants are ordered from least to most severe. If the user has several tokens, the least severe is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DiagnosisReason {
     /// No problem: the correct PIN and OTP will be accepted.
@@ -76,7 +75,6 @@ macro_rules! reason_names {
                 match self { $(Self::$variant => $name,)* }
             }
 
-            /// Returns `None` if the name is not recognized.
             #[must_use]
             pub fn from_name(name: &str) -> Option<Self> {
                 match name { $($name => Some(Self::$variant),)* _ => None }

@@ -13,8 +13,8 @@ use crate::policy::catalogue::authentication::{
 use crate::record::TokenV1;
 use crate::user::Serial;
 
-/// Disables or deletes an exhausted token if a policy requires it. Returns true if the token was deleted, which takes
-/// precedence over disabling. The token is rejected either way.
+/// Disables or deletes an exhausted token if a policy requires it; deletion takes precedence. Returns true if the token
+/// was deleted. The token is rejected either way.
 pub(crate) fn retire(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,

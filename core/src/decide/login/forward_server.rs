@@ -17,7 +17,7 @@ use crate::policy::forward_server::{SEAL_CONTEXT, Server, servers};
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
 use crate::url_password::UrlParts;
 
-/// Forwards the login if the policy applies regardless of the user's local tokens.
+/// Forwards the login if the policy is set to forward all users, including those with local tokens.
 pub(crate) fn try_forward(
     cx: &mut Context<'_>,
     user: &KnownUser,

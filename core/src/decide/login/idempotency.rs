@@ -180,7 +180,7 @@ impl ReplyExtras {
         Self { detail, warning, offline, attributes }
     }
 
-    /// Serializes to JSON. If only `detail` is set, it is written unwrapped so that first-release nodes can read it.
+    /// Serializes to JSON. If only `detail` is set, it is written on its own, which is the format older nodes expect.
     fn into_text(self) -> Option<Box<str>> {
         let detail_only = self.warning.is_none() && self.offline.is_none() && self.attributes.is_empty();
         let text =

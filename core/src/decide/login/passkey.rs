@@ -106,14 +106,13 @@ pub struct CheckPasskey {
     pub transaction_id: Option<String>,
     /// The browser's assertion, as JSON.
     pub answer: SecretText,
-    /// The expected owner, if any. A client that specifies a user assumes that success authenticates that user.
+    /// The expected owner, if any. It must match, because on success the client logs in the user that it named.
     pub user: UserParams,
     pub serial: Option<String>,
     /// Whether the encoded challenge string was signed instead of its raw bytes, as privacyIDEA's plugins do.
     pub signs_text: bool,
 }
 
-/// The reply to [`CheckPasskey`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PasskeyVerdict {
     pub verdict: Verdict,

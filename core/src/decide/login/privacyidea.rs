@@ -42,7 +42,6 @@ pub struct PrivacyideaCheck {
     pub supports_offline: bool,
 }
 
-/// The reply to [`PrivacyideaCheck`].
 #[derive(Clone, Debug, Default)]
 pub struct PrivacyideaVerdict {
     pub verdict: Verdict,

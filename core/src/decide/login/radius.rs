@@ -48,7 +48,7 @@ pub(crate) fn find_radius_client<'c>(
     name: &str,
 ) -> Result<&'c RadiusClientEntry, Refusal> {
     let found = configuration.radius_clients.iter().find(|client| client.name.as_str() == name);
-    found.ok_or_else(|| Refusal::Other(format!("there is no RADIUS client {name}")))
+    found.ok_or_else(|| Refusal::Other(format!("RADIUS client {name} not found")))
 }
 
 impl Request for RadiusLogin {

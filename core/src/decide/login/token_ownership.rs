@@ -1,8 +1,8 @@
 //! Determines whether a person has a second factor. Every rule that waives a factor or issues a token uses this.
 //!
-//! Accounts in different resolvers are the same person if they share a user id and, unless the id is globally unique, a
-//! login name. Disabled and locked tokens count; otherwise an attacker with the password could lock the token and
-//! enroll another.
+//! Accounts in different resolvers belong to the same person if both the user ID and the login name match. A globally
+//! unique ID is enough on its own. Disabled and locked tokens count as a second factor; otherwise an attacker who knows
+//! the password could lock the token and enroll another.
 
 use std::sync::Arc;
 

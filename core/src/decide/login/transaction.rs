@@ -45,7 +45,6 @@ pub struct CheckTransaction {
     pub source: LoginSource,
 }
 
-/// The reply to [`CheckTransaction`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TransactionVerdict {
     /// No challenge has this id. Holds any failure details that the client is allowed to see.
@@ -167,7 +166,6 @@ pub struct ChallengeStatus {
     pub offline: Option<serde_json::Value>,
 }
 
-/// The reply to [`CheckStatus`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionStatus {
     /// The challenges visible to the caller. If there are none, the result is false.
@@ -272,7 +270,6 @@ pub struct CheckYubikey {
     pub options: BTreeMap<String, String>,
 }
 
-/// The reply to [`CheckYubikey`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct YubikeyVerdict {
     pub accepted: bool,

@@ -38,12 +38,11 @@ use crate::user::{Owner, Serial, TransactionId};
 #[derive(Clone, Debug, Default)]
 pub struct CheckSaml(pub Check);
 
-/// The reply to [`CheckSaml`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SamlVerdict {
     pub verdict: Verdict,
-    /// The authenticated user's attributes, if the configuration allows returning them. `None` means missing from the
-    /// resolver, as opposed to empty.
+    /// The authenticated user's attributes, if the configuration allows returning them. A value is `None` if the
+    /// resolver does not have the attribute at all.
     pub attributes: BTreeMap<&'static str, Option<String>>,
 }
 
@@ -135,8 +134,8 @@ impl Check {
         }
     }
 
-    /// Restricts an empty answer to the transaction's push tokens, if any, so that it does not count as a wrong code
-    /// for the others.
+    /// If the response is empty and the transaction includes push tokens, checks only those. Otherwise the empty
+    /// response would count as a wrong code for the other tokens.
     pub(super) fn restrict_to_push(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
         let is_empty =
             self.pass.as_ref().is_some_and(|pass| pass.expose().is_empty()) && self.token_type.is_none();

@@ -32,8 +32,8 @@ pub struct Recipient {
 }
 
 impl Recipient {
-    /// Returns the user who is logging in, or else the token's owner. An unassigned token uses its first realm or the
-    /// default realm, and user conditions are ignored.
+    /// Returns the user who is logging in, or else the token's owner. For an unassigned token, policies are matched by
+    /// realm only, using the token's first realm or the default realm.
     pub fn of(cx: &mut Context<'_>, user: Option<&KnownUser>, token: &TokenV1) -> Result<Self, Stop> {
         let user = match user {
             Some(user) => Some(user.clone()),
@@ -94,14 +94,14 @@ pub fn providers(
         value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty())
     else {
         let default = configured.default_provider().cloned();
-        let missing = || Refusal::Other(format!("there is no {} provider", channel.name()));
+        let missing = || Refusal::Other(format!("no {} provider is configured", channel.name()));
         return Ok(vec![default.ok_or_else(missing)?]);
     };
     let mut known: Vec<ProviderName> = Vec::new();
     for name in provider_names(channel, &requested).into_iter().map(ProviderName::from) {
         if !configured.names.contains(&name) {
             cx.note(&format!(
-                "policy action {}: there is no {} provider '{name}'",
+                "policy action {}: {} provider '{name}' not found",
                 action.name,
                 channel.name()
             ));
@@ -136,7 +136,7 @@ pub fn address(
     };
     let found = user_address.unwrap_or(token_address).trim();
     if found.is_empty() {
-        return Err(Refusal::Other(format!("the token has no {attribute} contact")).into());
+        return Err(Refusal::Other(format!("the token has no recipient ({attribute})")).into());
     }
     Ok(found.to_owned())
 }
@@ -184,7 +184,7 @@ pub fn notification_provider(cx: &mut Context<'_>, user: &KnownUser) -> Result<O
     let Some(name) = words(&raw).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
     let name = ProviderName::from(name);
     if !cx.view.configuration().providers_of(Channel::Email).names.contains(&name) {
-        return Err(Refusal::Other(format!("there is no email provider '{name}' for notifications")).into());
+        return Err(Refusal::Other(format!("notification email provider '{name}' not found")).into());
     }
     Ok(Some(name))
 }
@@ -200,8 +200,8 @@ pub fn sends_next_sms(cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<
     )
 }
 
-/// Returns true if a policy for the owner, in any of the token's realms, allows triggering an SMS by serial without the
-/// PIN.
+/// Returns true if a request with only the serial and no PIN may trigger an SMS. Checks the owner's policies in each of
+/// the token's realms.
 pub fn may_trigger_sms(cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
     let owner = resolve_owner(cx, token)?;
     let default_realm = cx.view.configuration().settings.default_realm();
@@ -236,7 +236,7 @@ pub fn providers_in_policy(policy: &Policy, channel: Channel) -> Vec<&str> {
     }
 }
 
-/// Returns the active policies that refer to a provider, and so prevent its deletion.
+/// Returns the active policies that refer to a provider. The provider cannot be deleted while there are any.
 #[must_use]
 pub fn policies_using_provider(policies: &PolicySet, channel: Channel, provider: &str) -> Vec<PolicyName> {
     let active = policies.iter().filter(|policy| policy.fields.active);

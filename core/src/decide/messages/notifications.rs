@@ -76,7 +76,7 @@ pub(crate) fn link_email(
         ("Richten Sie Ihren zweiten Faktor ein", text)
     } else {
         let text = format!(
-            "Set up the second factor for {login} here. It takes about a minute.\n\n<otp>\n\n\
+            "Use this link to set up a second factor for {login}. It takes about a minute.\n\n<otp>\n\n\
              The link can be used once and expires in {hours} hours. Do not share it.\n"
         );
         ("Set up your second factor", text)

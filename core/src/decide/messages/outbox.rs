@@ -38,7 +38,7 @@ const PIN_TEXT: &str = "The token <serial> was enrolled for you. Its PIN is: <ot
 #[derive(Debug)]
 pub(crate) struct OtpMessage<'a> {
     pub(crate) channel: Channel,
-    /// The token, the user and the message id, which is the challenge's id if there is one.
+    /// Provides the token, the user and the message ID. A message for a challenge has the same ID as the challenge.
     pub(crate) trigger: &'a Trigger<'a>,
     pub(crate) otp: SecretText,
     /// The token info key that holds the phone number or address.

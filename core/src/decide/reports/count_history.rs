@@ -1,6 +1,6 @@
 //! Historical token counts.
 //!
-//! Changes in the counts are detected from a decision's writes once it is complete, so requests need not report them.
+//! Changes are detected by inspecting each decision's writes, so individual requests do not have to report them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -187,7 +187,7 @@ impl Request for ReportedStatuses {
     }
 }
 
-/// The highest deleted report row numbers. Rows at or below them are hidden.
+/// The numbers of the last deleted report rows. Rows up to and including these are hidden.
 pub type DeletionWatermarks = Arc<ReportFloorsV1>;
 
 /// Authorizes a read of the reports and returns the visible realms. The node reads the rows itself.
@@ -200,7 +200,6 @@ pub struct ViewReports {
 }
 
 impl Request for ViewReports {
-    /// The visible realms and the deletion watermarks.
     type Reply = (Vec<RealmName>, DeletionWatermarks);
     const NEEDS_READ_BARRIER: bool = true;
 

@@ -92,9 +92,9 @@ fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop>
 
 /// Returns true if the caller has a permission in scope `cluster`.
 ///
-/// Administrators who were restricted before this scope existed must stay restricted, so an active policy in any
-/// administrator scope also restricts this one. Administrators who can read and write the configuration, and thus the
-/// policies, need no further policy. API keys are limited by their own scopes instead.
+/// This scope is enforced as soon as any administrator scope has an active policy, so that restrictions that predate it
+/// still hold. Administrators with read and write access to the configuration are always allowed, since they could edit
+/// the policies anyway. API keys are limited by their own scopes instead.
 pub(crate) fn has_cluster_right(cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;

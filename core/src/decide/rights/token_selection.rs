@@ -45,8 +45,8 @@ pub trait ChangesTokens: Request {
 #[derive(Clone, Debug)]
 pub struct SplitSelection {
     pub selection: Selection,
-    /// See [`ChangesTokens`]. If a permission is missing for any token, that token becomes the only batch, so that the
-    /// request fails before anything is changed.
+    /// The required permissions; see [`ChangesTokens`]. If one is missing for a token, the result is a single batch
+    /// with just that token, so that the request fails before anything is changed.
     pub actions: Vec<&'static Action<bool>>,
 }
 
@@ -68,9 +68,7 @@ pub struct ChangeCount {
 /// The selector that matched no tokens, reported in `detail.message`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoMatch {
-    /// No token with this serial.
     Serial(String),
-    /// No tokens for this user.
     User(String),
 }
 

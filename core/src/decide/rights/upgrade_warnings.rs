@@ -32,8 +32,8 @@ fn lost_cluster_access(policies: &PolicySet) -> Vec<String> {
     if cluster_admins.0.is_empty() {
         let command = command(policies, "cluster", &["--scope cluster", "--action '*'", "--admin '*'"]);
         messages.push(format!(
-            "no administrator can run cluster operations such as backups or adding nodes any more; to allow all of \
-             them as before: {command}"
+            "administrators can no longer run cluster operations such as backups or adding nodes; to restore \
+             their access: {command}"
         ));
     }
     let mut reported = BTreeSet::new();

@@ -129,7 +129,7 @@ impl Account {
         token.is_finished() && self.types.contains(&token.token_type) && self.is_permitted(&DELETE)
     }
 
-    /// Returns the resolver's phone number or address for this token type, and whether the user may override it.
+    /// Returns the user's phone number or email address from the resolver, and whether the user may override it.
     #[must_use]
     pub fn address(&self, token_type: TokenType) -> Option<(&str, bool)> {
         let (action, stored) = super::enroll::stored_address(&self.user, token_type)?;

@@ -57,8 +57,8 @@ pub enum Change {
 impl Change {
     /// Returns the required permission, whether a recent second factor is required, and the notification to send.
     ///
-    /// Blocking a lost phone needs no second factor. Unlocking does, or the password alone would allow unlimited
-    /// guesses.
+    /// Blocking a lost phone needs no second factor. Unlocking a token does, because an attacker who knows the password
+    /// could otherwise keep unlocking it and guessing codes.
     const fn requirements(&self) -> (&'static str, bool, Option<TokenEvent>) {
         match self {
             Self::Enable => (ENABLE.name, true, Some(TokenEvent::Enabled)),

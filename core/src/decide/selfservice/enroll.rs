@@ -298,7 +298,7 @@ fn apply_otp_policies(
     Ok(())
 }
 
-/// For SMS and email tokens, returns the action that allows overriding the address, and the resolver's address.
+/// For SMS and email tokens, returns the policy action that lets users choose an address, and the address on record.
 pub(super) fn stored_address(
     user: &KnownUser,
     token_type: TokenType,

@@ -22,8 +22,8 @@ use crate::settings::Settings;
 use crate::user::Serial;
 use crate::user_input::composed;
 
-/// Character classes in matching order; anything else is class `o`. As in LinOTP, `;-_` is a range, so the hyphen is
-/// not a special character.
+/// Character classes, in the order they are tested. All other characters are in class `o`. The hyphen does not count as
+/// special, because LinOTP's pattern treats `;-_` as a range.
 const CHAR_CLASSES: [(char, &str); 3] =
     [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:,;-_<>+*!/()=?$§%&#~^]")];
 
@@ -62,7 +62,7 @@ impl PinRule {
             ));
         }
         if let Some(max) = self.max_length.filter(|max| length > *max) {
-            return invalid(format!("the PIN is too long: it may have at most {max} characters"));
+            return invalid(format!("the PIN is too long: the maximum is {max} characters"));
         }
         if self.groups.is_empty() {
             return Ok(());

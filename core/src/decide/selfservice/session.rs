@@ -22,7 +22,7 @@ use crate::record::{Key, Record, SessionStage, SessionV1, TokenV1};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
-/// Default time after verifying a second factor during which step-up authentication is not required.
+/// Default grace period: a user who verified a second factor this recently is not asked for it again.
 const STEP_UP_GRACE_SECONDS: u64 = 300;
 
 #[derive(Clone, Debug)]
@@ -59,7 +59,7 @@ pub struct InSession<E>(pub SessionCredential, pub E);
 impl<E: SelfServiceAction> Request for InSession<E> {
     type Reply = E::Reply;
     const AUDITED: bool = E::AUDITED;
-    /// The session may have just been created on another node.
+    /// A read barrier is needed because the session may have just been created on another node.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn on_delivery_failure(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
@@ -95,7 +95,7 @@ impl Session {
         let key = kind.key(secret);
         let record = Arc::unwrap_or_clone(sessions::get_unexpired(cx, &key).ok_or(Refusal::NoSession)?);
         // LinOTP's cookie is readable by scripts and appears in URLs, so it is bound to the client address. The
-        // portal's cookie has neither weakness, and phones change networks.
+        // portal's cookie is not bound: it has neither weakness, and a phone's address changes often.
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }

@@ -130,7 +130,7 @@ impl SignInFields {
             let auth = AuthContext::direct(cx, entry, Some(&user));
             without_pin::check(cx, auth, &serials, &self.otp, None)?
         } else {
-            // Without a token, include the password: it may trigger auto-assignment or auto-enrollment.
+            // If the user has no token, pass the password along, since auto-assignment or auto-enrollment may need it.
             let has_own_pin = if is_upstream { single_step } else { ownership == TokenOwnership::ThisRealm };
             let password = if has_own_pin { "" } else { self.password.expose() };
             let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));

@@ -252,7 +252,7 @@ impl VerifyFactor {
                 cx.note_failure(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
             }
-            // Only devices with a display get a message. For SMS it would override the policy's text.
+            // Set a message only for devices with a display. For SMS tokens, it would replace the text from the policy.
             if matches!(
                 without_pin::effective_token(cx, token).token_type,
                 TokenType::Push | TokenType::Qr | TokenType::Ocra2
@@ -375,12 +375,11 @@ pub struct PollChallenges {
     pub is_sign_in: bool,
 }
 
-/// The reply to [`PollChallenges`].
 #[derive(Clone, Debug, Default)]
 pub struct PollResult {
     /// The unexpired challenges, answered ones first.
     pub challenges: Vec<ChallengeStatus>,
-    /// Whether a phone has responded for this session, so that [`VerifyStep::Collect`] should follow.
+    /// Whether the phone has responded for this session. If so, the next step is [`VerifyStep::Collect`].
     pub can_collect: bool,
 }
 

@@ -98,7 +98,6 @@ pub(crate) fn issue(
     Ok(IssuedSession { secret, expires_at })
 }
 
-/// Returns the session unless it has expired.
 pub(crate) fn get_unexpired(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {
     let Some(Record::Session(session)) = cx.view.get(key) else { return None };
     (cx.facts.now < session.expires_at).then_some(session)

@@ -153,10 +153,10 @@ pub struct CheckLicense;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LicenseUsage {
-    /// No licence is installed, and none is required.
+    /// No license is installed, and none is required.
     None,
     Invalid(String),
-    /// The licensed volume and its usage, or `None` if the licence has no limit.
+    /// The licensed volume and its usage, or `None` if the license has no limit.
     Valid(Option<(Volume, u64)>),
 }
 

@@ -1,8 +1,8 @@
 //! Writing policies: `setPolicy`, `delPolicy`, `importPolicy`.
 //!
-//! Every change goes through [`Writer::write`], which runs its checks in a fixed order. The whole configuration is a
-//! precondition of the transaction, so if two changes would together lock out all administrators, the second is retried
-//! and rejected.
+//! Every change goes through [`Writer::write`], which runs its checks in a fixed order. The transaction commits only if
+//! the configuration is unchanged. If two concurrent changes would together lock out all administrators, the second one
+//! therefore conflicts, and is rejected when it is retried.
 
 mod conditional_update;
 mod effective;
@@ -176,7 +176,7 @@ impl Writer {
     }
 }
 
-/// Formats an error without leaking secrets: the part of a secret after a comma would be parsed as an action name.
+/// Formats an error without leaking secrets. If a secret contains a comma, the rest of it is parsed as an action name.
 fn redacted_error(error: &InvalidAction, action: &str) -> String {
     let has_userinfo = action.contains("://") && action.contains('@');
     match error {

@@ -76,7 +76,6 @@ pub struct SetDefaultProvider(pub ProviderParams);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProviderChangeOutcome {
     Applied,
-    /// The change was rejected for the given reason.
     Rejected(String),
 }
 
@@ -267,7 +266,7 @@ impl Request for DelProvider {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if self.0.stored(cx)?.is_none() {
             return Ok(ProviderChangeOutcome::Rejected(format!(
-                "there is no {} provider {name}",
+                "{} provider {name} does not exist",
                 channel.name()
             )));
         }
@@ -303,7 +302,7 @@ impl Request for SetDefaultProvider {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if !cx.view.configuration().providers.contains_key(&(channel, name.clone())) {
             return Ok(ProviderChangeOutcome::Rejected(format!(
-                "there is no {} provider {name}",
+                "{} provider {name} does not exist",
                 channel.name()
             )));
         }

@@ -66,7 +66,7 @@ impl Request for SetRadiusClient {
             None => existing.as_ref().and_then(|existing| existing.realm.clone()),
             Some(realm) if realm.as_str().is_empty() => None,
             Some(realm) if configuration.realms.contains_key(&realm) => Some(realm),
-            Some(realm) => return Err(Refusal::invalid("realm", format!("there is no realm {realm}")).into()),
+            Some(realm) => return Err(Refusal::invalid("realm", format!("unknown realm '{realm}'")).into()),
         };
         let (credential, generated) = self.credential(cx, &name, existing.as_deref())?;
         let allows_unsigned =
@@ -204,7 +204,7 @@ impl Request for RemoveRadiusClient {
     }
 }
 
-/// Lets an administrator perform a real login as if it came from a RADIUS client's first address.
+/// Tests a RADIUS client by running a real login as if it came from the client's first configured address.
 #[derive(Clone, Debug)]
 pub struct TestRadiusClient(pub RadiusLogin);
 

@@ -129,8 +129,8 @@ impl Entry<'_> {
         if self.is_secret() { MASK } else { self.value }
     }
 
-    /// Returns true if a secret is set to an empty string or to its displayed form. Forms resubmit these values, so
-    /// they leave the secret unchanged.
+    /// Returns true if the new value of a secret is empty or is the masked value. Forms submit these when the field was
+    /// not edited, so the stored secret is kept.
     fn is_unchanged_secret(&self) -> bool {
         let display = |value: &SettingValue| {
             matches!(value, SettingValue::Secret(_)) && self.value == display_value(value)

@@ -16,7 +16,7 @@ use crate::time::{DateTime, UnixMillis};
 
 /// Setting that holds the hex-encoded file.
 const LICENSE: &str = "license";
-/// Setting that holds the signature prefix and installation date of a licence that expires N days after installation.
+/// For licenses that expire N days after installation, this setting holds the signature prefix and installation date.
 const INSTALL_DATE_KEY: &str = "license_duration";
 /// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
 const PUBLIC_KEY: &str = "license.public_key";
@@ -50,7 +50,7 @@ pub struct Subscription {
     pub problem: Option<String>,
 }
 
-/// Returns the installed licence, or `None` if it is missing or cannot be parsed.
+/// Returns the installed license, or `None` if it is missing or cannot be parsed.
 #[must_use]
 pub fn installed_license(settings: &Settings) -> Option<License> {
     let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENSE)?.trim().as_bytes()).ok()?;
@@ -108,7 +108,7 @@ impl Request for ShowSubscription {
 impl Request for SetSupport {
     type Reply = ();
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
-    /// Validation scans the tokens.
+    /// A read barrier is needed because validation scans the tokens.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -129,7 +129,7 @@ impl Request for SetSupport {
     }
 }
 
-/// Returns the reason a licence is currently invalid, if any.
+/// Returns the reason why a license is invalid, or `None` if it is valid.
 pub(crate) fn license_problem(cx: &mut Context<'_>, license: &License) -> Result<Option<String>, Stop> {
     let configuration = cx.view.configuration();
     if let Some(public_key) = configuration.settings.text(PUBLIC_KEY).filter(|key| !key.trim().is_empty()) {

@@ -112,7 +112,7 @@ mod tests {
         add_token(&mut state, "H3", None, &["corp"]);
         add_policy(&mut state, "p", "admin", "copytokenuser", "corp");
         for (from, to) in [("H1", "BOTH"), ("BOTH", "H1")] {
-            let refusal = "you do not have permission 'copytokenuser' for realm lab";
+            let refusal = "you do not have the 'copytokenuser' permission for realm lab";
             assert_eq!(
                 state.run(&CopyUser(pair(from, to))),
                 Err(Refusal::NotAllowed(refusal.to_owned())),

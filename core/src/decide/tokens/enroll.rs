@@ -188,8 +188,8 @@ impl Init {
         Ok(build_draft(serial, Arc::unwrap_or_clone(stored), usage))
     }
 
-    /// Returns true if the token stays disabled until its first valid OTP. This applies only to types that need no
-    /// challenge.
+    /// Returns true if the token must stay disabled until the user enters a valid OTP. Never true for token types that
+    /// require a challenge.
     fn needs_verification(
         &self,
         cx: &mut Context<'_>,

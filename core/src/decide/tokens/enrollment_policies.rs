@@ -22,7 +22,7 @@ use crate::secret::SecretText;
 use crate::state::StateRead;
 use crate::user::{RealmName, Serial};
 
-/// Largest realm for which each counted token is recorded as a transaction precondition.
+/// In realms with up to this many tokens, every counted token is recorded as a transaction precondition.
 ///
 /// This stops two nodes from exceeding a limit by enabling tokens concurrently. In larger realms, only concurrent
 /// additions and removals cause a conflict.
@@ -104,7 +104,7 @@ impl EnrollmentScope {
     }
 }
 
-/// Checks `maxtoken` and `maxtoken<TYPE>` for the owner of the incoming tokens. Tokens already owned are counted once.
+/// Checks that the new tokens keep their owner within `maxtoken` and `maxtoken<TYPE>`. No token is counted twice.
 pub(crate) fn check_owner_limits(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,
@@ -163,7 +163,7 @@ fn exceeds_limit(
     Ok(limit.is_some_and(|max| i64::try_from(count).unwrap_or(i64::MAX) > max))
 }
 
-/// Checks `tokencount` in each realm for the incoming active tokens. Tokens already in the realm are counted once.
+/// Checks that the new active tokens keep each realm within its `tokencount` limit. No token is counted twice.
 pub(crate) fn check_realm_limits(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,
@@ -185,7 +185,7 @@ pub(crate) fn check_realm_limits(
 }
 
 pub(crate) fn realm_full_error(realm: &RealmName, max: i64) -> Refusal {
-    Refusal::NotAllowed(format!("no more active tokens are allowed in realm {realm}: the limit is {max}"))
+    Refusal::NotAllowed(format!("realm {realm} has reached its limit of {max} active tokens"))
 }
 
 /// Counts the active tokens in a realm that are not in `excluded`.

@@ -125,7 +125,7 @@ fn require_getotp_enabled(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if cx.view.configuration().settings.allows_otp_retrieval() {
         return Ok(());
     }
-    Err(Refusal::Other("getotp is not activated: linotpGetotp.active is not true".to_owned()))
+    Err(Refusal::Other("getotp is not activated: set linotpGetotp.active to true".to_owned()))
 }
 
 /// Returns how many OTPs the caller may read: the lowest limit among the token's realms, or -1 if none sets one.

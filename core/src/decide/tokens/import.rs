@@ -80,7 +80,7 @@ pub struct RowReport {
 
 impl Request for ImportBatch {
     type Reply = BatchReport;
-    /// Each token gets its own audit row instead.
+    /// The request itself is not audited, because each token gets its own audit row.
     const AUDITED: bool = false;
     /// Each row may name a user, who is looked up in every resolver of the realm in up to two spellings.
     const QUESTIONS_MAX: usize = 100_000;
@@ -145,7 +145,7 @@ impl ImportBatch {
                 }
             },
             Some(realm) if !configuration.realms.contains_key(realm) => {
-                Err(refuse(format!("there is no realm '{realm}'")))
+                Err(refuse(format!("unknown realm '{realm}'")))
             }
             Some(realm) if !granted.has_realm(realm) => {
                 Err(refuse(format!("you do not have permission to import into realm {realm}")))
@@ -215,7 +215,8 @@ impl ImportBatch {
 /// Sets a random PIN if a policy requires it, as LinOTP does, or else the PIN from the file. Without a PIN, anyone who
 /// finds the device can log in.
 ///
-/// A token with a PIN or an owner keeps its PIN unless the file has another one, or a policy sets one for a new owner.
+/// If the token already has a PIN or an owner, the PIN changes only if the file contains one, or if the token gets a
+/// new owner and a policy requires a random PIN.
 fn set_pin(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,

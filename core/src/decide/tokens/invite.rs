@@ -93,7 +93,7 @@ pub(crate) fn create_link(
     let configuration = cx.view.configuration();
     let Some(site) = configuration.settings.selfservice_base_url() else {
         let text =
-            "set selfservice.url to this cluster's public URL, such as https://otp.example.com, to use links";
+            "to use links, set selfservice.url to this cluster's public URL, such as https://otp.example.com";
         return Err(Refusal::Other(text.to_owned()));
     };
     let session = SessionV1 {

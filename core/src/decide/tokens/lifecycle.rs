@@ -340,7 +340,6 @@ const fn device_pin_right(token_type: TokenType) -> Option<&'static Action<bool>
     }
 }
 
-/// Returns true if smart card PINs are stored with the token.
 fn has_smart_card_pins(token: &TokenV1) -> bool {
     token.token_type == TokenType::Hmac && token.user_pin.is_some()
 }

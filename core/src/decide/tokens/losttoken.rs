@@ -86,7 +86,7 @@ impl Request for LostToken {
         let ReplacementRules { length, contents, validity: valid } = rules(cx, &lost)?;
         let serial = serial::parse(&format!("lost{lost_serial}"))?;
         if let Some(earlier) = cx.view.token(&serial) {
-            // An earlier replacement token may have been reassigned since.
+            // A replacement token may already exist, and may since have been assigned to another user.
             require_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&serial))?;
             let action = admin::LOST_TOKEN.name;
             granted_realms(cx, &[action])?.check_move(action, &earlier, &lost.realms)?;

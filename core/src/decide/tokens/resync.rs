@@ -23,7 +23,6 @@ use crate::user::Serial;
 pub struct Resync {
     pub selection: Selection,
     pub otp1: SecretText,
-    /// The second of the two consecutive OTPs.
     pub otp2: SecretText,
     /// The OCRA2 challenges that the OTPs respond to. Defaults to the token's two most recent challenges.
     pub challenges: Option<(String, String)>,

@@ -29,7 +29,6 @@ const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
 
 #[derive(Default)]
 struct RevokedTokens {
-    /// Serials of the revoked tokens.
     serials: BTreeSet<Serial>,
     /// The previous owners of those tokens.
     owners: BTreeSet<Owner>,
@@ -58,8 +57,8 @@ pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
 
 /// Revokes inactive or unfinished tokens that an administrator disables or reports as lost. Call before changing them.
 ///
-/// `revoke_changed_tokens` sees no change in such a token. However, an attacker's session may have disabled it, and an
-/// unfinished token would become active later.
+/// `revoke_changed_tokens` misses these tokens because their state does not change. They must still be revoked: an
+/// attacker who is still signed in may have disabled the token, and an unfinished token could be activated later.
 pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
     let mut revoked = RevokedTokens::default();
     for serial in serials {
@@ -140,8 +139,8 @@ fn stored_token(cx: &Context<'_>, key: Key) -> Option<(Serial, Arc<TokenV1>)> {
     Some((serial, token))
 }
 
-/// Returns the active tokens that forward to any of `targets`. The read is not recorded, because a token created
-/// concurrently has no sessions yet.
+/// Returns the active tokens that forward to any of `targets`. The read need not be a precondition, because a token
+/// created concurrently has no sessions yet.
 fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
     if targets.is_empty() {
         return Vec::new();

@@ -518,7 +518,7 @@ mod tests {
             }
             for pattern in ["*", "L*"] {
                 // The error must not reveal which tokens exist.
-                let refusal = format!("you do not have permission '{right}' for token {pattern}");
+                let refusal = format!("you do not have the '{right}' permission for token {pattern}");
                 assert_eq!(state.run(&request(pattern)), Err(Refusal::NotAllowed(refusal)), "{name}");
             }
             add_policy(&mut state, "p", "admin", right, "lab");

@@ -29,7 +29,7 @@ const LIMITS: [(&str, &str); 4] = [
 
 /// Sets usage limits, which requires the `set` permission on each token.
 ///
-/// Unknown serials are ignored. For realm-restricted callers they are denied instead, to hide which serials exist.
+/// Unknown serials are ignored. Callers restricted to certain realms are denied instead, to hide which serials exist.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetValidity {
     /// `tokens`: serials, without wildcards.

@@ -285,7 +285,7 @@ impl ShowTokens {
         }
         let prefix = requested.and_then(|pattern| pattern.split('*').next()).unwrap_or_default();
         state.tokens(prefix, &mut |serial, created, token, usage| {
-            // Skip an empty prefix, because that comparison can dominate the scan.
+            // Skip the comparison if the prefix is empty, because it can account for most of the scan time.
             if !prefix.is_empty() && !serial.starts_with(prefix) {
                 return ControlFlow::Break(());
             }

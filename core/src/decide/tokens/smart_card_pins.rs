@@ -12,7 +12,7 @@ use crate::secret::{Purpose, Sealed, SecretText};
 use crate::token::init::CardPins;
 use crate::user::Serial;
 
-/// Separates the two PINs, neither of which can contain it.
+/// Separates the two PINs. A PIN cannot contain this character.
 const SEPARATOR: char = '\n';
 
 impl CardPins {

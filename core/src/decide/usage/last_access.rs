@@ -5,8 +5,8 @@ use crate::time::{DateTime, UnixMillis};
 
 /// Returns the access time to record, if any.
 ///
-/// The setting is a boolean or a strftime format. A format truncates the time, as if it had been formatted and parsed
-/// back. An invalid format, or one without the year, records nothing.
+/// The setting is a boolean or a strftime format. With a format, only the parts of the time that appear in it are kept.
+/// Nothing is recorded if the format is invalid or does not include the year.
 #[must_use]
 pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> {
     match settings.last_access() {

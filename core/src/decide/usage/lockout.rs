@@ -30,7 +30,7 @@ const LOCK_COUNT_KEY: &str = "lock.count";
 /// attempt and sometimes a third.
 pub const TRIES_AFTER_LOCK: u32 = 3;
 
-/// Maximum lock duration, unless a policy sets a longer first lock. Lets the victim of an attack log in the next day.
+/// Maximum lock duration, so that an attacked user can log in the next day. A policy may set a longer initial lock.
 pub const LOCK_SECONDS_MAX: u64 = 86_400;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,7 +148,7 @@ pub(crate) fn record_failure(
     Ok(())
 }
 
-/// Returns the lock duration in seconds: `first`, doubled once per earlier consecutive lock (`before` times).
+/// Returns the lock duration in seconds: `first * 2^before`, capped. `before` counts the preceding consecutive locks.
 fn lock_seconds(first: u64, before: u64) -> u64 {
     let factor = 2_u64.saturating_pow(u32::try_from(before).unwrap_or(u32::MAX));
     first.saturating_mul(factor).min(LOCK_SECONDS_MAX.max(first))
@@ -178,8 +178,8 @@ fn first_lock_seconds(
 
 /// Returns the lock duration that policies set for the token's owner, or for its realms if it is unassigned.
 ///
-/// If the resolver is unavailable, no expiry is set, since the owner's locks might be permanent. The next login
-/// retries.
+/// If the resolver is unavailable, no expiry is set, because a policy for the owner might make the lock permanent. The
+/// lookup is retried at the next login.
 fn policy_duration(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,

@@ -142,7 +142,7 @@ fn parse_resolver_list(configuration: &Configuration, list: &str) -> Result<Vec<
         };
         let spec = spec(kind, name);
         if !configuration.sources.contains_key(&spec) {
-            return Err(Refusal::Other(format!("there is no resolver {spec}")));
+            return Err(Refusal::Other(format!("resolver {spec} not found")));
         }
         if !resolvers.contains(&spec) {
             resolvers.push(spec);
@@ -303,8 +303,8 @@ mod tests {
             (set("a/b", STAFF), "realm name"),
             (set("new", "staff"), "not a resolver specification"),
             (set("new", &format!("{STAFF},")), "not a resolver specification"),
-            (set("new", &STAFF.replace("staff", "nobody")), "no resolver"),
-            (set("new", &STAFF.replace("Passwd", "LDAP")), "no resolver"),
+            (set("new", &STAFF.replace("staff", "nobody")), "not found"),
+            (set("new", &STAFF.replace("Passwd", "LDAP")), "not found"),
             (set("new", GUESTS), "unable to instantiate"),
         ];
         for (request, part) in table {

@@ -150,7 +150,7 @@ impl Request for DelResolver {
             .map(|(realm, _)| realm.as_str())
             .collect();
         if !realm_names.is_empty() {
-            let text = format!("the resolver {name} is still used by the realms {}", realm_names.join(", "));
+            let text = format!("resolver {name} is still used by these realms: {}", realm_names.join(", "));
             return Err(Refusal::Other(text).into());
         }
         cx.view.delete(Key::Resolver(name));

@@ -15,8 +15,8 @@ use crate::wildcard::matches_pattern;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserList {
-    /// Selects the resolvers by realm (wildcards allowed), the login's realm suffix or the default realm, narrowed by
-    /// `resConf`. The login itself is not a search term.
+    /// Selects the resolvers to search. The realm comes from `realm` (wildcards allowed), the login's suffix or the
+    /// default realm, and `resConf` picks one resolver. The login itself is not used as a search term.
     pub user: UserParams,
     /// Search fields with their patterns; all must match.
     pub terms: Vec<SearchTerm>,

@@ -2,7 +2,6 @@
 
 use super::super::scope::Scope;
 
-/// An unimplemented feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Feature {
     /// E-mails about new tokens and PINs, which LinOTP does not send either.

@@ -11,7 +11,6 @@ use regex_syntax::hir::literal::{ExtractKind, Extractor};
 /// Memory limit per regex, so that policies cannot exhaust a node's memory.
 const EXPRESSION_BYTES_MAX: usize = 256 * 1024;
 
-/// An expression that does not compile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("'{expression}' is not a valid regular expression: {problem}")]
 pub struct InvalidPattern {

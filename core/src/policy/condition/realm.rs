@@ -6,7 +6,7 @@ use super::{Specificity, entries, split_negation};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RealmCondition {
     matches_all: bool,
-    /// Lowercase names, with `true` for exclusions.
+    /// Lowercase realm names, each paired with a flag that is true if the realm is excluded.
     names: Vec<(bool, Box<str>)>,
     /// Lowercase entries, including any negation sign.
     raw_entries: Vec<Box<str>>,
@@ -46,7 +46,7 @@ impl RealmCondition {
         class
     }
 
-    /// Returns the literal entries. An administrator's realms are the union of these across policies.
+    /// Returns the unparsed entries. An administrator may access the realms listed in any applicable policy.
     pub fn raw_entries(&self) -> impl Iterator<Item = &str> {
         self.raw_entries.iter().map(|entry| &**entry)
     }

@@ -14,10 +14,8 @@ pub use normalize::{never_matches_warning, normalize};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimeCondition(Vec<Entry>);
 
-/// Why a time column cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidTime {
-    /// An entry does not have six fields.
     #[error(
         "'{0}' must have six fields: minute, hour, day of month, month, day of week (0 is Sunday) and year"
     )]

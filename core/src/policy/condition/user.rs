@@ -15,10 +15,8 @@ pub struct UserCondition {
     entries: Vec<Entry>,
 }
 
-/// Why a user column cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidUser {
-    /// An expression does not compile.
     #[error(transparent)]
     Pattern(#[from] InvalidPattern),
     /// A resolver condition does not end with a colon.
@@ -31,7 +29,7 @@ pub enum InvalidUser {
     Operators(Box<str>),
 }
 
-/// The set of users that a condition can match, as far as is known without querying a resolver.
+/// The users that a condition can match, determined without querying a resolver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UserCoverage {
     AllUsers,
@@ -62,7 +60,7 @@ enum Selector {
     Domain {
         login: LoginPart,
         realm: Pattern,
-        /// The unsplit condition. It is also compared as a plain login, since logins may contain `@`.
+        /// The whole condition, not split at `@`. It is also compared with the login, which may contain `@`.
         full_name: LiteralName,
     },
     Resolver {
@@ -332,7 +330,7 @@ impl UserCondition {
 
     /// Matches a user. An exclusion overrides all other entries.
     ///
-    /// May stop to query a resolver. If the resolver does not respond, the entry does not match.
+    /// May suspend evaluation to query a resolver. An entry does not match if its resolver fails to respond.
     pub fn specificity(
         &self,
         identity: &Identity<'_>,
@@ -358,8 +356,8 @@ impl UserCondition {
 
 /// Splits a list into conditions.
 ///
-/// Commas also occur in distinguished names such as `cn=vpn,ou=groups,dc=example`. After a value that contains `=`,
-/// anything that looks like a DN component continues that value, since logins never have that form.
+/// Commas also occur in distinguished names such as `cn=vpn,ou=groups,dc=example`. If a value contains `=`, subsequent
+/// items that look like DN components are treated as part of it. This is safe because logins never have that form.
 fn split_conditions(list: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let (mut rest, mut end, mut piece) = (list, 0, "");

@@ -172,7 +172,7 @@ fn invalid_policy_is_never_skipped() {
     let Err(Stop::Refuse(refusal)) = set.value(maxtoken, &hans, &mut FakeDirectory::empty()) else {
         panic!("a value of the wrong type should be rejected");
     };
-    assert_eq!(refusal.to_string(), "policy A: the value of maxtoken is many, but int is expected");
+    assert_eq!(refusal.to_string(), "policy A: the value of maxtoken is many, but must be of type int");
 }
 
 proptest! {

@@ -18,8 +18,8 @@ pub(super) const LAST_VERIFIED: &str = "last_auth_uv";
 /// Tessera's key for the user handle, which is shared by all of an owner's tokens for a domain.
 pub(super) const USER_HANDLE: &str = "user_handle";
 
-/// A credential, stored as JSON. The counter and backup flags date from registration; current values are in the usage
-/// record.
+/// A credential, stored as JSON. The counter and backup flags keep the values they had at registration. Their current
+/// values are in the usage record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct StoredCredential {

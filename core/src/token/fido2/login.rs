@@ -27,7 +27,7 @@ use crate::{base64url, token_info};
 /// The user verification requirement when a passkey is the only factor.
 pub(crate) const PASSWORDLESS_VERIFICATION: &str = "required";
 
-/// The stored challenge and its requirements, so that later policy changes do not affect verification.
+/// A stored challenge. It includes the policy requirements, so that later policy changes do not affect verification.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Fido2Challenge {
     pub(crate) challenge: String,
@@ -118,7 +118,7 @@ fn require_model(
     if is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?, &stored.aaguid) {
         return Ok(());
     }
-    Err(Refusal::Other(format!("authenticators of model {} may not be used", stored.aaguid)).into())
+    Err(Refusal::Other(format!("authenticator model {} is not allowed", stored.aaguid)).into())
 }
 
 pub(super) fn issue_challenge(
@@ -156,7 +156,6 @@ pub(super) fn issue_challenge(
     })
 }
 
-/// Verifies the response to a challenge.
 pub(super) fn verify(
     attempt: &Attempt<'_>,
     answered: AnsweredChallenge<'_>,

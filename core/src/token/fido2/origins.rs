@@ -1,6 +1,6 @@
 //! The web origins at which a passkey may be registered and used.
 //!
-//! Browsers let any subdomain use a passkey, so a script on one could get a challenge signed and relay the response.
+//! Browsers let any subdomain use a passkey, so a malicious script on a subdomain could obtain and relay a signature.
 //! With `security.passkey_origins`, only the configured origins are accepted.
 
 use super::credential::StoredCredential;

@@ -169,7 +169,7 @@ fn full_name(owner: &KnownUser, account: &str) -> String {
 
 /// Returns the owner's user handle and existing credentials for the domain.
 ///
-/// These stop an authenticator from overwriting a credential or confusing users who share a login across realms.
+/// The authenticator needs these to avoid overwriting a credential or mixing up same-named users in different realms.
 fn credentials_of(
     cx: &mut Context<'_>,
     owner: &KnownUser,
@@ -220,7 +220,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     }
     let model = format_aaguid(&new_credential.model);
     if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
-        return Err(Refusal::Other(format!("authenticators of model {model} cannot be enrolled")).into());
+        return Err(Refusal::Other(format!("authenticator model {model} cannot be enrolled")).into());
     }
     let id = base64url::encode(new_credential.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {

@@ -201,8 +201,8 @@ fn derive_key(secret: &[u8], activation: &[u8], nonce: &[u8; NONCE_BYTES]) -> Ze
     pbkdf2::with_sha256(&password, salt, ITERATIONS, KEY_BYTES)
 }
 
-/// Decodes an activation code: base32 followed by a two-digit hex XOR checksum. Users type it by hand, so `O` and `0`
-/// are corrected according to position.
+/// Decodes an activation code: base32 followed by a two-digit hex XOR checksum. Users type it by hand, so mix-ups
+/// between `O` and `0` are corrected based on which part they occur in.
 fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
     let bad = |problem: &str| Refusal::invalid("activationcode", problem);
     let input: Zeroizing<String> =

@@ -39,7 +39,7 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     };
     let partition = match from_policy {
         Some(number) => {
-            u32::try_from(number).map_err(|_| Refusal::Other(format!("there is no partition {number}")))?
+            u32::try_from(number).map_err(|_| Refusal::Other(format!("invalid partition number {number}")))?
         }
         None if format_level(cx) < GUARDS_LEVEL => 0,
         None => {
@@ -56,7 +56,7 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     Ok(partition)
 }
 
-/// Blocks pairing until re-enrollment if the unpaired token uses a shared key, since its serial is no longer secret.
+/// If the token uses a shared key, blocks pairing until it is re-enrolled, because its serial is no longer secret.
 pub(super) fn reset(token: &mut TokenV1) {
     if partition_of(token) < PRIVATE_BASE {
         token.info.insert(PAIRING_UNTIL.into(), InfoValue::Integer(0));

@@ -30,14 +30,14 @@ use crate::user::Serial;
 /// Tessera's token info keys.
 const PUBLIC_KEY: &str = "phone_public_key";
 const URL: &str = "callback_url";
-/// Keys for the hash of the enrollment credential and its expiry in Unix seconds.
+/// Token info keys for the enrollment credential's hash and its expiry time (Unix seconds).
 const CREDENTIAL: &str = "enrollment_credential";
 const CREDENTIAL_UNTIL: &str = "enrollment_until";
 
 const PAIRING_MINUTES: u64 = 10;
 /// Name of the cluster secret that holds the request signing key.
 const SIGNING_KEY: &str = "push-signing-key";
-/// The number of buttons that the phone offers when the user must pick the one shown at login.
+/// The number of buttons shown on the phone. The user must press the one named in the login prompt.
 const BUTTONS: usize = 3;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -63,7 +63,7 @@ impl PushPrompt {
         self.has_code
     }
 
-    /// Returns the two-digit code that ties the phone to the login. The signature provides the actual proof.
+    /// Returns the two-digit code that links an approval to its login. Security relies on the signature, not the code.
     fn code(&self, keyring: &Keyring) -> Result<String, TokenError> {
         let [first, second, ..] = keyring.fingerprint(format!("code {}", self.nonce).as_bytes())?;
         Ok(format!("{:02}", u16::from_be_bytes([first, second]) % 100))
@@ -97,7 +97,7 @@ fn normalize_url(url: &str) -> Result<String, Stop> {
     let port = match scheme.as_str() {
         "https" => ":443",
         "http" => ":80",
-        _ => return Err(refuse("https:// is expected")),
+        _ => return Err(refuse("expected an https:// URL")),
     };
     let host = host.to_lowercase();
     let host = host.strip_suffix(port).unwrap_or(&host);

@@ -1,4 +1,4 @@
-//! Accounts that Active Directory has disabled or expired cannot log in.
+//! Disabled or expired Active Directory accounts cannot log in.
 
 use std::sync::Arc;
 

@@ -381,7 +381,7 @@ cases! {
         );
     }
 
-    /// LinOTP used to call `enrollHMAC` `webprovisionGOOGLE`.
+    /// `webprovisionGOOGLE` is LinOTP's former name for `enrollHMAC`.
     former_selfservice_actions_are_renamed_on_import(site) {
         import(&mut site, "[a]\naction = webprovisionGOOGLE, reset\nscope = selfservice\n").unwrap();
         assert_eq!(&*get(&mut site, &all())[0].fields.action, "enrollHMAC, reset");

@@ -17,7 +17,6 @@ fn add_unassigned(site: &mut Site, serial: &str, realm: &str) {
     site.init(&request).unwrap();
 }
 
-/// Returns the user id of a token's owner.
 fn owner(site: &Site, serial: &str) -> Option<String> {
     site.state.token(serial).owner.as_ref().map(|owner| owner.user_id.to_string())
 }
@@ -145,7 +144,7 @@ cases! {
         assert_eq!(owner(&site, "S1"), None);
     }
 
-    /// Two users on two nodes send the same OTP: the second decision does not commit.
+    /// If two users send the same OTP to different nodes, the second transaction must not commit.
     token_is_assigned_only_once(site) {
         add_unassigned(&mut site, "S1", "r1");
         site.add_user("res1", "otto", &[]);

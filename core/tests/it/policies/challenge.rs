@@ -185,8 +185,8 @@ cases! {
         assert_eq!((closed.challenges[0].open, closed.challenges[0].valid), (false, true));
     }
 
-    /// A forward token is challenged if the policy lists its type or its target's type. A policy can also leave the
-    /// target's fail counter unchanged.
+    /// A forward token is challenged if the policy lists its type or its target's type. A policy can also prevent
+    /// failures from being counted against the target.
     forward_tokens_follow_the_policies(site) {
         let forward = Init { forward_serial: Some("H1".to_owned()), ..init_request("F1", "5678", "eva", "") };
         site.init(&Init { token_type: Some("forward".to_owned()), ..forward }).unwrap();

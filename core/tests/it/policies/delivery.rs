@@ -300,7 +300,6 @@ cases! {
         site.check("hans", &pin_and_otp(2), true);
     }
 
-    /// An OTP is valid only for the challenge it was sent for.
     email_otp_is_valid_only_for_its_own_challenge(site) {
         site.with_message_token("email").state.set("EmailBlockingTimeout", "0");
         let ids = [(); 2].map(|()| site.challenge(&request("hans", "1234")));

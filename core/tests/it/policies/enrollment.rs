@@ -93,7 +93,7 @@ cases! {
                 ImportOutcome::Created => 'c',
                 ImportOutcome::Replaced => 'r',
                 ImportOutcome::Unchanged => 'u',
-                ImportOutcome::Failed(why) if why.to_string().contains("the limit is 3") => 'f',
+                ImportOutcome::Failed(why) if why.to_string().contains("its limit of 3") => 'f',
                 ImportOutcome::Failed(why) => panic!("{why}"),
             };
             let text = rows.iter().map(letter).collect::<String>();

@@ -117,7 +117,7 @@ cases! {
         assert!(refusal.contains("%2C") && !refusal.contains("geheim2"), "{refusal}");
     }
 
-    /// The setting applies to all servers, the URL parameter only to its own.
+    /// The global setting applies to all servers, whereas the URL parameter applies only to that server.
     message_authenticator_can_be_required(site) {
         for (setting, parameter, expected) in
             [("auto", "", false), ("yes", "", true), ("auto", "&require_message_authenticator=yes", true)]
@@ -135,7 +135,7 @@ cases! {
         }
     }
 
-    /// A comma cuts the secret in two; the second half must not show up in the error.
+    /// A comma splits the secret during parsing. The part after it must not appear in the error.
     errors_never_contain_the_secret(site) {
         let refusal = site.set(p("forward_server=radius://h/?secret=abc,geheim2")).unwrap_err().to_string();
         assert!(refusal.contains("%2C") && !refusal.contains("geheim2"), "{refusal}");

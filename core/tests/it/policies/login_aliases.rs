@@ -24,7 +24,7 @@ fn add_directory_user(site: &mut Site) {
     let entry = Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry);
     entry.ignores_case = true;
     entry.multi_valued.insert("username".to_owned(), vec!["HANS".to_owned(), "hmeyer".to_owned()]);
-    // Otherwise the user of the same name in lowercase would be found first.
+    // Remove the lowercase `hans`, who would otherwise be found first.
     site.state.directory.retain(|user| user.entry.login != "hans");
     site.enroll("W1", "1234", "HANS", "");
 }

@@ -118,7 +118,7 @@ impl Site {
         self.message(Channel::Sms, user, &[]).sends_next
     }
 
-    /// Gives hans the token S1, eva S2 and max S3.
+    /// Gives hans, eva and max the tokens S1, S2 and S3, respectively.
     fn with_phones(&mut self) -> &mut Self {
         for channel in ["sms", "email"] {
             for name in ["A", "B", "C"] {
@@ -164,7 +164,7 @@ cases! {
 
     unknown_providers_are_skipped(site) {
         assert_eq!(site.with_phones().policy(p("sms_provider=NOPE B")).sms_providers("hans"), "B");
-        assert!(site.state.last_audit().info.contains("there is no sms provider 'NOPE'"));
+        assert!(site.state.last_audit().info.contains("sms provider 'NOPE' not found"));
     }
 
     unknown_provider_does_not_fall_back_to_the_default(site) {
@@ -232,7 +232,7 @@ cases! {
         }
     }
 
-    /// Rejection by action validation is tested elsewhere.
+    /// A separate test checks that action validation rejects such a policy.
     an_unquoted_text_ends_at_the_comma(site) {
         site.state.set("policy_action_validation", "False");
         site.with_phones().policy(p("smstext=Hello, your otp is <otp>"));

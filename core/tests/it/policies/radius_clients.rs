@@ -67,12 +67,12 @@ cases! {
     invalid_clients_are_rejected_with_a_reason(site) {
         for (request, told) in [
             (SetRadiusClient { is_new: Some(true), ..vpn() }, "vpn already"),
-            (SetRadiusClient { name: "two".to_owned(), is_new: Some(false), ..vpn() }, "no RADIUS client two"),
+            (SetRadiusClient { name: "two".to_owned(), is_new: Some(false), ..vpn() }, "client two not found"),
             (SetRadiusClient { name: "two".to_owned(), ..vpn() }, "already used by RADIUS client vpn"),
             (SetRadiusClient { name: "a b".to_owned(), ..vpn() }, "letters, digits"),
             (SetRadiusClient { addresses: some("::1; vpn.example"), ..vpn() }, "'vpn.example' is neither"),
             (SetRadiusClient { addresses: some(" "), ..vpn() }, "1 to 32"),
-            (SetRadiusClient { realm: some("none"), ..vpn() }, "no realm none"),
+            (SetRadiusClient { realm: some("none"), ..vpn() }, "unknown realm 'none'"),
             (SetRadiusClient { secret: Some("testing123".into()), ..vpn() }, "16 to 128"),
             (SetRadiusClient { certificate: some("CN=vpn"), ..vpn() }, "a host name"),
         ] {

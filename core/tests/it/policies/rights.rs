@@ -144,7 +144,7 @@ cases! {
         }
     }
 
-    /// Access to a token depends on the token's realms, and access to a user on the user's.
+    /// Access to a token depends on the token's realms, while access to a user depends on the user's realm.
     permissions_are_limited_to_the_policy_realms(site) {
         tokens(&mut site);
         site.policy(admin("*").realm("r2").user("admin"));

@@ -236,7 +236,6 @@ impl Site {
     }
 }
 
-/// Adds a parameter to a check.
 pub(super) fn with_option(check: Check, name: &str, value: &str) -> Check {
     let mut options = check.options.clone();
     options.insert(name.to_owned(), value.to_owned());

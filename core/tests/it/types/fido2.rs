@@ -143,7 +143,7 @@ fn a_device_without_counter_stays_usable() {
     assert!(log_in(&mut state, &mut device) && log_in(&mut state, &mut device));
 }
 
-/// Otherwise a second passkey would silently overwrite the first on the same device.
+/// Without the exclusion list, a second passkey on the same device would silently overwrite the first.
 #[test]
 fn registration_excludes_existing_passkeys() {
     let (mut state, mut device) = (state(), Authenticator::new(1));

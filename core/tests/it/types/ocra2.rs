@@ -234,7 +234,7 @@ fn time_step_must_be_within_the_window() {
         let otp = otp_at(step(&state, moved), question(&token));
         assert_eq!(answer(&mut state, token.transaction_id.as_str(), &otp), accepted, "{moved}");
     }
-    // Without a transaction, the step must come after the last one used.
+    // Without a transaction ID, the time step must be later than the last one used.
     trigger(&mut state, &[("data", "SIG1000000")]);
     let used = otp_at(step(&state, 2), "SIG1000000");
     state.now = state.now.plus_seconds(120);

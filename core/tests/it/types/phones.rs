@@ -269,7 +269,7 @@ fn with_push_phone() -> (TestState, PushPhone) {
     (state, phone)
 }
 
-/// Answers the latest push request from the phone.
+/// Sends the phone's response to the latest push request.
 fn decide(state: &mut TestState, phone: &PushPhone, transaction: &str, accepts: bool) -> bool {
     let message = state.messages.last().unwrap().content.clone();
     assert_eq!((message.to.as_str(), message.transaction.as_str()), ("DEADBEEF", transaction));
@@ -316,7 +316,7 @@ fn declined_push_rejects_the_login_without_a_failure() {
     assert_eq!(state.usage("P1").fail_count, 1);
 }
 
-/// A client that misses the reply retries with the same key. Without a key, two requests are separate logins.
+/// A client that gets no reply retries with the same idempotency key. Requests without a key are separate logins.
 #[test]
 fn only_idempotent_retries_share_a_push() {
     let (mut state, phone) = with_push_phone();

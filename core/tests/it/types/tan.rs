@@ -35,9 +35,9 @@ fn each_code_is_valid_once_in_any_order() {
         assert_eq!(run(&mut state, &request), verdict, "a retry gets the same reply");
         assert!(verdict.accepted, "{number}");
         let expected = match number {
-            6 => Some("2 recovery codes are left: get new ones"),
-            7 => Some("one recovery code is left: get new ones"),
-            8 => Some("that was the last recovery code: get new ones"),
+            6 => Some("2 recovery codes left; generate new ones"),
+            7 => Some("one recovery code left; generate new ones"),
+            8 => Some("that was your last recovery code; generate new ones"),
             _ => None,
         };
         assert_eq!(verdict.warning.as_deref(), expected);

@@ -31,7 +31,7 @@ const WITH_LENGTHS: &str = r#"{"result": {"status": true, "value": true},
 const CHALLENGED: &str = r#"{"result": {"status": true, "value": false},
     "detail": {"transactionid": "77", "message": "sms submitted"}}"#;
 
-/// Alice's token `A`, which is `OATH1` on another server.
+/// Builds an enrollment request for alice's token `A`, which delegates to token `OATH1` on a remote server.
 fn remote(checks_pin: Option<bool>) -> Init {
     let remote = UpstreamParams {
         server: some("https://one.example/, https://two.example"),

@@ -89,7 +89,7 @@ fn server_is_queried_only_if_pin_and_public_id_match() {
     assert!(!state.questions.iter().any(|question| matches!(question, Question::ValidateYubico { .. })));
 }
 
-/// Signed by Python's `hmac.new(b"", …)`: anyone impersonating the server can sign with an empty key.
+/// Anyone impersonating the server can sign with an empty key. The signature comes from Python's `hmac.new(b"", …)`.
 #[test]
 fn empty_secret_is_treated_as_missing() {
     let mut state = state("OK", "kdqT8QS4rSxZecfuK0SrOxaWBhA=");
@@ -98,7 +98,7 @@ fn empty_secret_is_treated_as_missing() {
     assert!(state.last_audit().info.contains("yubico.id and yubico.secret"));
 }
 
-/// Otherwise ten logins during an outage would lock the other token.
+/// If failures were counted, ten logins during an outage would lock the other token.
 #[test]
 fn outage_does_not_count_against_a_token_with_another_pin() {
     let mut state = state("BACKEND_ERROR", "KibbHSEtPP2AGHHo/eC6hU8B+e0=");

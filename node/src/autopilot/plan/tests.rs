@@ -133,7 +133,7 @@ fn retired_member_is_removed_if_quorum_remains() {
     case(&[1, 2], &[]).retired(2).check(Some(Step::Remove(2)));
     case(&[1, 2, 3, 4, 5], &[]).retired(5).dead(3, 1).dead(4, 1).check(None);
     case(&[1, 2, 3, 4, 5], &[]).retired(4).dead(3, 1).dead(4, 1).check(Some(Step::Remove(4)));
-    // A node that cannot be removed yet does not hold up another.
+    // A node that cannot be removed yet does not block the removal of another node.
     case(&[1, 2, 3], &[4]).retired(3).dead(2, 1).retired(4).check(Some(Step::Remove(4)));
 }
 
@@ -229,7 +229,7 @@ fn refusal_gives_reason_and_remedy() {
     assert_eq!(
         text(&[1, 2, 3], &[1, 2], 2).as_deref(),
         Some(
-            "removing node 2 would lose quorum: it would leave nodes 1 and 3 voting, of which 3 does not respond (2 of \
+            "removing node 2 would lose quorum: the voters would be nodes 1 and 3, of which 3 does not respond (2 of \
              2 needed, 1 available). Bring it back first, or replace it (`tessera cluster replace 3`)"
         )
     );

@@ -12,6 +12,7 @@ use tessera_core::decide::tokens::list_challenges::{ChallengeView, CheckStatus, 
 use super::show::{Cell, token_fields};
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Values")]
 struct Values {
     values: Members<Status>,
 }

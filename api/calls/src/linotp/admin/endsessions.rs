@@ -14,7 +14,7 @@ struct EndedSessions {
     sessions: u32,
     /// The number of user-created links that were revoked.
     links: u32,
-    /// Whether the user's administrator sessions were also ended, because the user can log in as an administrator.
+    /// Whether the user can log in as an administrator, in which case those sessions were ended too.
     administrator: bool,
 }
 

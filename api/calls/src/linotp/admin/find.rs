@@ -61,7 +61,7 @@ struct Proposal<'a> {
 }
 
 pub(crate) const CHECK_SERIAL: Doc = Doc::new(
-    "Checks whether a serial number is available and suggests one that is.",
+    "Checks whether a serial number is free and suggests another if not.",
     &[value::<Proposal<'_>>()],
 )
 .takes(&[ONE_SERIAL]);

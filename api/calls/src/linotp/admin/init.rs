@@ -72,7 +72,7 @@ const COMMON_PARAMS: &[Param] = &[
     optional("encryptpin", Flag, "store the PIN encrypted so that it can be retrieved"),
     optional("enable", Flag, "enable the token immediately (default: true)"),
     optional("verify", Flag, "keep the token pending until its first OTP is verified (`/admin/verify`)"),
-    optional("scope", Text, "JSON listing the paths that the token is valid for"),
+    optional("scope", Text, "paths for which the token is valid, as JSON"),
     optional("rollout", Text, "if present, the token is valid only for self-service"),
 ];
 const SEED_PARAMS: &[Param] = &[

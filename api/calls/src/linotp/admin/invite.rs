@@ -11,6 +11,7 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::decide::tokens::invite::Invite;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Invited")]
 struct Invited<'a> {
     serial: &'a str,
     link: &'a str,

@@ -9,7 +9,7 @@ use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
 use tessera_core::decide::rights::token_selection::{ChangeCount, NoMatch};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 
-/// Replies with the token count, plus a reason if it is 0.
+/// Replies with the number of affected tokens. If there are none, the reply explains why.
 fn count_reply(count: ChangeCount) -> Reply {
     let detail = count.missing.map(|missing| {
         Message::new(match missing {
@@ -20,7 +20,7 @@ fn count_reply(count: ChangeCount) -> Reply {
     reply::success(count.tokens, 1, detail)
 }
 
-/// The number of tokens, with a reason if it is 0.
+/// The schema of the reply built by `count_reply`.
 const COUNT: Content = value_with_detail::<u64, Message>();
 const NEW_PIN: Param = optional("pin", Secret, "a new PIN");
 
@@ -50,7 +50,7 @@ async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<bool>()])
-    .notes("The tokens join all of the user's realms. Without a user, they are unassigned.")
+    .notes("The tokens are added to all of the user's realms. Without a user, they are unassigned.")
     .takes(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN]]);
 
 /// The `id` of the reply is the number of serials, or 0 on errors.

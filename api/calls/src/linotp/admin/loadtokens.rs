@@ -27,7 +27,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
 )
 .notes(
     "File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch. If a retry \
-     can help, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`.",
+     may succeed, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`.",
 )
 .takes(&[&[
     required("file", File, "the token file to import"),
@@ -52,7 +52,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("pskc_type", OneOf(&["plain", "key", "password"]), "how the `pskc` file is encrypted"),
     optional("pskc_password", Secret, "password for the `pskc` file"),
     optional("pskc_preshared", Secret, "pre-shared key for the `pskc` file, in hex"),
-    optional("pskc_checkserial", Text, "if present, checksums of serial numbers are verified"),
+    optional("pskc_checkserial", Text, "if present, verify the serial number checksums"),
     optional("startdate", Text, "start date for the counters in a `dat` file"),
     optional("transportkey", Secret, "ignored"),
 ]])
@@ -110,7 +110,7 @@ async fn first_row_error(
     }
 }
 
-/// Returns the message to send in the request's reply format. As in LinOTP, policy denials are always sent as JSON.
+/// Converts a refusal to a message. Policy denials are returned as errors, because LinOTP always sends them as JSON.
 fn refusal_message(refusal: Refusal) -> Result<String, Failure> {
     if let Refusal::NotAllowed(problem) = refusal {
         return Err(Refusal::Other(problem).into());

@@ -10,7 +10,7 @@ pub(crate) const UNPAIR: Doc =
     Doc::new("Unpairs a token from its app.", &[value::<bool>(), Content::FalseStatus])
         .takes(&[SERIAL, USER]);
 
-/// The reason for a rejection, even a missing permission, appears only in the audit log.
+/// Unpairs a token. The reply never says why a request was rejected; only the audit log does.
 pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {
     match call.run(Unpair { selection: call.selection() }).await {
         Err(Failure::Refused { .. }) => Ok(false_status()),

@@ -14,6 +14,7 @@ use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis
 use tessera_node::audit::AuditLogRow;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Answer")]
 struct Answer {
     /// `ready` if the user can log in, otherwise one of:
     ///

@@ -45,7 +45,7 @@ pub(crate) const USERS: Doc = Doc::new("Searches for users in a realm.", &[strea
     .extra_params(ATTRIBUTE_FILTER_DOC)
     .listing();
 
-/// The reply is on a single line, as for `admin/userlist`.
+/// Lists the realm's users as single-line JSON, like `admin/userlist`.
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let page = Page::read_or_first_page(&call.params)?;
     let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };

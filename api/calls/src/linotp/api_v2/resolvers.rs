@@ -84,7 +84,7 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     };
     let (mut users, list) = call.run_list(request).await.map_err(map_not_found)?;
     sort(&mut users, descending, |user| User::new(user).field(&sort_by).to_owned());
-    // One page, or everything if no size is given.
+    // Without a page size, return all users.
     let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
     let size = size.filter(|size| *size > 0).unwrap_or(total);
     let (is_long, users) = paginate(users, page.saturating_mul(size), size);

@@ -37,6 +37,7 @@ const SORT_FIELDS: [(&str, &str); 13] = [
 
 /// An empty object.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Nothing")]
 struct Nothing {}
 
 #[derive(Serialize, JsonSchema)]

@@ -110,7 +110,7 @@ fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> 
         };
         conditions.push(Condition { column: *column, any_of });
     }
-    let skip = page.checked_mul(size).ok_or_else(|| invalid("page", "there is no such page"))?;
+    let skip = page.checked_mul(size).ok_or_else(|| invalid("page", "page is out of range"))?;
     Ok(Query {
         conditions,
         sort: params.non_empty("sortBy").and_then(find_column).unwrap_or(Column::Number),

@@ -21,7 +21,6 @@ use super::{COLUMNS, RowFormat, quoted};
 const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
 const ATTACHMENT: HeaderValue = HeaderValue::from_static("attachment; filename=linotp-audit.csv");
 
-/// The default number of rows per page.
 const DEFAULT_PAGE_SIZE: u64 = 15;
 
 /// The names of a row's cells, in order.
@@ -109,7 +108,7 @@ pub(crate) const SEARCH: Doc =
             optional("sortorder", Text, "`asc` or `desc`"),
             optional("outform", Text, "`json` or `csv`"),
             optional("headers", Text, "if present, include the column names"),
-            optional("delimiter", Text, "accepted and ignored"),
+            optional("delimiter", Text, "accepted but ignored"),
         ],
     ]);
 

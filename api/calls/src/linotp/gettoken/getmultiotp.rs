@@ -40,6 +40,7 @@ pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Listed")]
 struct Listed<'a> {
     #[serde(rename = "type")]
     token_type: &'a str,
@@ -54,6 +55,7 @@ struct Listed<'a> {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
+#[schemars(rename = "MultiOtpResponse")]
 enum MultiOtpResponse<'a> {
     Value(&'a str),
     InStep { otpval: &'a str, time: String },

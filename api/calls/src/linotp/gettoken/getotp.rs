@@ -26,6 +26,7 @@ struct OtpResponse<'a> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "NotOne")]
 struct NotOne<'a> {
     result: bool,
     description: &'a str,
@@ -48,7 +49,7 @@ pub(crate) async fn getotp(call: Call) -> Result<Reply, Failure> {
             reply::success(NotOne { result: false, description, serials }, 0, NO_DETAIL)
         }
         GetOtpReply::NotAllowed => {
-            let text = "no policy in scope gettoken allows you to retrieve this token's OTP";
+            let text = "no gettoken policy allows you to retrieve this token's OTP";
             return Err(Failure::Refused { refusal: Refusal::Other(text.to_owned()), id: 1 });
         }
     };

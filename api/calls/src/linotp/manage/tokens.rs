@@ -75,7 +75,7 @@ pub(crate) const TOKEN_INFO: Doc =
 /// Renders a table with one row per token field.
 pub(crate) async fn token_info(call: Call) -> Result<Reply, Failure> {
     let serial = call.params.required("serial")?.to_owned();
-    // A pattern may match all tokens, of which only the first is shown.
+    // A pattern may match many tokens, so fetch only the first.
     let (page, page_size) = (Some("1".to_owned()), Some("1".to_owned()));
     let found =
         call.run(ShowTokens { serial: Some(serial), page, page_size, ..ShowTokens::default() }).await?;

@@ -24,6 +24,7 @@ const DEFAULT_PAGE_SIZE: usize = 50;
 
 /// A report in the list. Fields for which Tessera has no data are empty.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Listed")]
 struct Listed {
     timestamp: String,
     event: String,

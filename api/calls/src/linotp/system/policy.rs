@@ -70,6 +70,7 @@ struct Permission {
 
 /// Whether a policy applies to a request, and why.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Explained")]
 struct Explained<'a> {
     policy: PolicyResponse<'a>,
     counts: bool,
@@ -283,7 +284,7 @@ pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
     };
     let (allowed, policy) = match call.run(request).await? {
         PolicyCheckResult::Unrestricted(scope) => {
-            (true, json!(format!("there is no active policy in scope {scope}: everything is allowed")))
+            (true, json!(format!("scope {scope} has no active policies, so everything is allowed")))
         }
         PolicyCheckResult::Policies(policies) => (!policies.is_empty(), json!(by_name(&policies))),
     };
@@ -295,12 +296,12 @@ fn reason(verdict: &Applicability) -> String {
     match verdict {
         Applicability::Applies => "counts".to_owned(),
         Applicability::Overridden(column) => {
-            format!("hidden: another policy has a more specific {}", column.name())
+            format!("overridden by a policy with a more specific {}", column.name())
         }
         Applicability::Mismatch(column) => format!("the {} does not match", column.name()),
-        Applicability::NeverMatches(problem) => format!("the time does not match, and {problem}"),
+        Applicability::NeverMatches(problem) => format!("the time does not match; {problem}"),
         Applicability::Inactive => "not active".to_owned(),
-        Applicability::Broken(problem) => format!("the request fails: {problem}"),
+        Applicability::Broken(problem) => format!("the request would fail: {problem}"),
     }
 }
 
@@ -392,6 +393,7 @@ pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
 
 /// The names of the policies that an import would create, change or leave unchanged.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "WouldImport")]
 struct WouldImport {
     created: Vec<String>,
     changed: Vec<String>,
@@ -407,7 +409,7 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     optional(
         "preview",
         Text,
-        "file content to preview instead of importing `file`; the reply lists what would change",
+        "policy file contents for a dry run, used instead of `file`; reports what would change",
     ),
     optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
 ]]);

@@ -62,7 +62,7 @@ fn change_reply(outcome: ProviderChangeOutcome) -> Reply {
 
 pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message provider.", &[value::<bool>()])
     .notes(
-        "The first provider of a type becomes the default. Asterisks in `config` keep the stored passwords.",
+        "The first provider of a type becomes the default. Masked passwords in `config` are left unchanged.",
     )
     .takes(&[&[
         TYPE,

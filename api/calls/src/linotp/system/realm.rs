@@ -63,12 +63,14 @@ pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Deleted")]
 struct Deleted {
     #[serde(rename = "delRealm")]
     del_realm: DeletedResult,
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "DeletedResult")]
 struct DeletedResult {
     result: bool,
 }

@@ -48,6 +48,7 @@ struct ResolverResponse {
 
 /// The reply when no resolver has the requested name.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Unknown")]
 struct Unknown {
     #[serde(rename = "type")]
     kind: Option<&'static str>,

@@ -40,7 +40,7 @@ pub(crate) const SET_SUPPORT: Doc =
         optional("format", OneOf(&["xml"]), "reply format"),
     ]]);
 
-/// Forms that show the reply in a frame send `format=xml`.
+/// Supports `format=xml` for forms that display the reply in a frame.
 pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {
     let license = read_license(&call.params)?;
     let as_xml = call.params.text("format").is_some_and(|format| format.eq_ignore_ascii_case("xml"));

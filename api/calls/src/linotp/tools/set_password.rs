@@ -9,6 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Text")]
 struct Text {
     detail: &'static str,
 }

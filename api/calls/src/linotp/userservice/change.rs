@@ -18,7 +18,7 @@ const REPLIES: &[Content] = &[value::<Members<AnyJson>>()];
 
 const fn token_doc(summary: &'static str) -> Doc {
     Doc::new(summary, REPLIES)
-        .notes("The value is `{}` if the user does not own the token.")
+        .notes("Returns `{}` if the user does not own the token.")
         .takes(&[SESSION, ONE_SERIAL])
 }
 

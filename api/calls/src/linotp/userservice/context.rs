@@ -30,7 +30,7 @@ fn json_object<const N: usize>(fields: [(&str, Value); N]) -> Map<String, Value>
     fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// Builds the context that is visible without a session, plus the settings in `extra`.
+/// Builds the context shown before login and adds the settings in `extra`.
 fn public_context(options: &LoginPageInfo, extra: Map<String, Value>) -> Map<String, Value> {
     let default = options.default_realm.as_ref();
     let realm = |name: &RealmName| {

@@ -62,7 +62,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         call.run_in_session("verify", PollChallenges { transaction, ..PollChallenges::default() }).await?;
     let [status] = poll.challenges.as_slice() else {
         return Err(Refusal::Other(
-            "the transaction id does not match exactly one open challenge".to_owned(),
+            "the transaction ID must match exactly one open challenge".to_owned(),
         )
         .into());
     };

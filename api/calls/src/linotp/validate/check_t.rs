@@ -18,6 +18,7 @@ use super::login_source::{CALLING_STATION_ID, source};
 use super::response::{QrOptions, login_failed, render};
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Value")]
 struct Value {
     value: bool,
     failcount: u32,

@@ -30,7 +30,7 @@ pub(super) fn verdict_fields(verdict: &Verdict) -> Vec<(String, Value)> {
     own
 }
 
-/// Returns the `detail` fields, if there are any besides `auth_info`. The verdict's own fields come first.
+/// Returns the `detail` fields, starting with the verdict's own. Returns `None` if there is nothing but `auth_info`.
 pub(super) fn from_verdict(verdict: &Verdict) -> Option<Members<Member>> {
     let mut own = verdict_fields(verdict);
     if verdict.detail.is_none() && own.is_empty() {

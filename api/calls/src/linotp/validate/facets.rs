@@ -15,6 +15,7 @@ const MEDIA_TYPE: &str = "application/fido.trusted-apps+json";
 /// The trusted facet list that U2F clients fetch from the application ID.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "Trusted")]
 struct Trusted {
     trusted_facets: [Facets; 1],
 }

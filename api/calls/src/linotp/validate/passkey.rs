@@ -71,15 +71,16 @@ impl<'a> Detail<'a> {
     }
 }
 
-/// The related origins document that browsers fetch.
+/// The list of related origins, which browsers fetch.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Related")]
 struct Related {
     origins: Vec<String>,
 }
 
 pub(crate) const RELATED_ORIGINS: Doc =
     Doc::new("Lists the other origins on which this site's passkeys may be used.", &[bare::<Related>()])
-        .notes("Set by the `fido2_origins` policy. Must be reachable on the passkeys' domain.");
+        .notes("Set by the `fido2_origins` policy. Must be reachable on the relying party's domain.");
 
 pub(crate) async fn related(call: Call) -> Result<Reply, Failure> {
     Ok(Reply::bare_json(&Related { origins: call.run(RelatedOrigins).await? }))

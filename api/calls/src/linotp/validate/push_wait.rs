@@ -1,4 +1,4 @@
-//! Holds a login until the phone responds, for clients that cannot poll.
+//! Delays the reply to a login until the phone responds, for clients that cannot poll.
 
 use std::time::Duration;
 

@@ -143,7 +143,7 @@ impl QrOptions {
     }
 }
 
-/// Returns a failed login without a reason.
+/// Builds the reply to a failed login. It gives no reason.
 pub(super) fn login_failed() -> Reply {
     reply::login_result(false).outcome(ReplyOutcome::Rejected)
 }
@@ -290,7 +290,7 @@ mod tests {
         assert_eq!(value["detail"]["challenges"]["HA"]["linotp_tokenserial"], "HA");
     }
 
-    /// The expected message is LinOTP's.
+    /// The expected message is taken from LinOTP.
     #[test]
     fn policy_adds_failure_reason_to_challenge() {
         let detail = Some(LoginDetail::Failure("challenge created".to_owned()));

@@ -10,6 +10,7 @@ use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, RevokeApi
 use tessera_core::time::UnixMillis;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Listed")]
 struct Listed {
     name: String,
     scopes: Vec<String>,
@@ -21,6 +22,7 @@ struct Listed {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Created")]
 struct Created<'a> {
     /// The key. It is shown only once.
     key: &'a str,

@@ -1,6 +1,6 @@
 //! `POST /cluster/backup`: streams the full state.
 //!
-//! The stream is only encrypted in transit, but the secrets in it stay encrypted with the cluster key.
+//! The archive itself is not encrypted, except in transit, but the secrets in it stay encrypted with the cluster key.
 
 use std::io;
 use std::pin::Pin;

@@ -36,6 +36,7 @@ struct Key {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Holder")]
 struct Holder {
     id: u64,
     reachable: bool,

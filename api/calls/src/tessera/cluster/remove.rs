@@ -11,6 +11,7 @@ use tessera_api_ops::cluster::{leave_cluster, node_param, remove_node};
 use super::NODE;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Leaving")]
 struct Leaving {
     node: u64,
     /// False if the node was already removed.
@@ -20,7 +21,7 @@ struct Leaving {
 pub(crate) const REMOVE: Doc =
     Doc::new("Removes a member from the cluster.", &[value::<Leaving>()]).takes(&[&[NODE]]);
 
-/// Fails if the remaining reachable nodes would lose quorum. A leader transfers leadership first.
+/// Removes a member, unless the reachable nodes would then lose quorum. A leader transfers leadership first.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
     let started = remove_node(&call, node).await?;

@@ -27,7 +27,6 @@ use crate::admin::tokens::row::full_name;
 use crate::layout::Section;
 
 const PAGE: &str = Tab::Administrators.url();
-/// Maximum number of users listed per resolver.
 const MAX_LISTED_USERS: usize = 10;
 /// The scopes that together make up full access.
 const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];
@@ -35,7 +34,6 @@ const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::S
 const READ_ONLY_RIGHTS: [&str; 5] =
     ["admin/show", "admin/userlist", "admin/tokenowner", "admin/checkstatus", "admin/getserial"];
 
-/// `ANY /manage/administrators`.
 pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     let username =
         call.params.text("username").or(call.params.text("about")).unwrap_or_default().trim().to_owned();

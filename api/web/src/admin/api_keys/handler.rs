@@ -25,7 +25,6 @@ const LOOKBACK_DAYS: u64 = 90;
 const EXPIRY_WARNING_DAYS: u64 = 14;
 const DEFAULT_LIFETIME_DAYS: &str = "90";
 
-/// `ANY /manage/keys`.
 pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
     let name = call.params.owned("name").or(call.params.owned("about")).unwrap_or_default();
     let dialog = match call.params.text("action").or(call.params.text("ask")) {
@@ -72,7 +71,7 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
         }
         Dialog::Revoke(name) => {
             if !call.run_as("admins/keys/revoke", RevokeApiKey { name: Some(name.clone()) }).await? {
-                return Err(Refusal::Other(format!("there is no API key '{name}'")).into());
+                return Err(Refusal::Other(format!("API key '{name}' not found")).into());
             }
             Ok(Flash { action: "revoke", subject: name, count: 1 }.redirect_to(PAGE))
         }

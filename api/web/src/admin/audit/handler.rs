@@ -19,7 +19,6 @@ use crate::layout::Section;
 /// Entries per page, counted before repeats are collapsed.
 const ROWS: u64 = 50;
 
-/// `GET /manage/audit`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("audit/search");
     let ctx = AdminContext::open(&call, Section::Audit).await?;
@@ -31,7 +30,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         take: ROWS,
         ..filter::apply(Query::default(), &search, &call.shared.node)
     };
-    // Viewing the log appends an entry, so later pages are pinned to the time of the first page.
+    // Viewing the log appends an entry. Pin later pages to the time of the first, so that rows do not shift.
     let until = call.params.number::<u64>("until")?.filter(|_| page > 1);
     query.time_range.end = query.time_range.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
     let (audit_log, found, _permits) = find(&call, query).await?;

@@ -196,7 +196,7 @@ fn day_section(language: Language, rows: &[Row]) -> Markup {
     }
 }
 
-/// Renders the summary line of an entry. `times` describes how often it was repeated.
+/// Renders the summary line of an entry. `repeat_note` describes how often it was repeated.
 fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
     let label = row.kind.label(language);
     html! {

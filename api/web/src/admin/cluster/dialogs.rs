@@ -42,7 +42,7 @@ impl RemoveNodeForm<'_> {
                 }
                 @if let Some(url) = self.fallback_url {
                     p.measure {
-                        (language.say("You are connected to this node. After removing it, continue at ", "Sie sind mit diesem Knoten verbunden. Weiter geht es danach unter "))
+                        (language.say("You are connected to this node. After removing it, continue at ", "Sie sind mit diesem Knoten verbunden. Wechseln Sie nach dem Entfernen zu "))
                         a href=(url) { (url) } "."
                     }
                 }

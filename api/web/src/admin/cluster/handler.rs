@@ -20,7 +20,6 @@ use crate::admin::context::AdminContext;
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
 
-/// `GET /manage/cluster`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     match call.params.text("ask") {
         Some("remove") => confirm_removal(&call).await,

@@ -52,7 +52,7 @@ impl QuorumStatus {
             None => (
                 Tone::Error,
                 say(
-                    "No quorum. Logins on this node fail.",
+                    "No quorum. This node cannot process logins.",
                     "Kein Quorum. Anmeldungen an diesem Knoten schlagen fehl.",
                 ),
                 format!("{reachability} {}", self.recovery_advice(language)),
@@ -86,7 +86,7 @@ impl QuorumStatus {
                 tolerance_headline(language, tolerated, is_healthy),
                 say!(
                     language,
-                    "{live} voters are in sync. Logins continue with any {tolerated} of them down.",
+                    "{live} voters are in sync. Logins continue even with {tolerated} of them down.",
                     "{live} Knoten sind synchron. Anmeldungen sind auch beim Ausfall von {tolerated} Knoten möglich."
                 ),
             ),

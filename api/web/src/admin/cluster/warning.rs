@@ -96,15 +96,15 @@ impl Warning {
             Self::NoLeader => (
                 "Logins are paused during the election, usually for less than a second. If it takes longer, check \
                  the network between the nodes.",
-                "Anmeldungen warten auf die Wahl, meist weniger als eine Sekunde. Dauert es länger, prüfen Sie das \
+                "Die Wahl verzögert Anmeldungen, meist um weniger als eine Sekunde. Dauert es länger, prüfen Sie das \
                  Netzwerk zwischen den Knoten.",
             ),
             Self::Unreachable { .. } => (
                 "Restart the node and it will catch up automatically. If its data is lost, replace it.",
-                "Starten Sie den Knoten neu, er holt automatisch auf. Sind seine Daten verloren, ersetzen Sie ihn.",
+                "Starten Sie den Knoten neu; er synchronisiert sich automatisch. Bei Datenverlust ersetzen Sie ihn.",
             ),
             Self::Diverged(_) => (
-                "Take the node that differs from all the others out of the load balancer and replace it. Keep its \
+                "Find the node that differs from the rest, remove it from the load balancer and replace it. Keep its \
                  data directory for analysis.",
                 "Nehmen Sie den Knoten, der von allen anderen abweicht, aus dem Load-Balancer und ersetzen Sie ihn. \
                  Bewahren Sie sein Datenverzeichnis zur Analyse auf.",
@@ -135,7 +135,7 @@ impl Warning {
                     language,
                     "The remaining nodes would have no quorum. Restart {others} and the removal will complete \
                      automatically.",
-                    "Die übrigen Knoten hätten kein Quorum. Starten Sie {others} neu, dann wird er automatisch \
+                    "Die übrigen Knoten hätten kein Quorum. Starten Sie {others} neu, dann wird der Knoten automatisch \
                      entfernt."
                 );
             }

@@ -13,7 +13,6 @@ use crate::admin::settings::view::Tab;
 use crate::components::form::url_encode;
 use crate::layout::Section;
 
-/// `GET /manage/doctor`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let findings = call.shared.extension::<DoctorCache>().check(&call).await?;
     let ctx = AdminContext::open(&call, Section::Settings).await?;

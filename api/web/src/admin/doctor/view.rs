@@ -62,7 +62,7 @@ impl DoctorPage<'_> {
         } else {
             let text = language.say(
                 "A warning is a risk you may choose to accept, for example during a rollout.",
-                "Eine Warnung ist ein Risiko, das Sie hinnehmen können, etwa während eines Rollouts.",
+                "Eine Warnung ist ein Risiko, das Sie in Kauf nehmen können, etwa während eines Rollouts.",
             );
             (Tone::Warn, say!(language, "Nothing serious found.", "Keine ernsten Befunde."), text)
         };

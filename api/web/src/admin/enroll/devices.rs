@@ -72,7 +72,7 @@ impl Passkey<'_> {
         html! {
             div.work.person {
                 header.head { h1 { (language.say("Register the security key", "Schlüssel registrieren")) } }
-                form.card.door method="post" action="/manage/tokens/new" data-passkey=(self.creation_options) {
+                form.card.form-card method="post" action="/manage/tokens/new" data-passkey=(self.creation_options) {
                     (hidden("csrf_token", self.csrf))
                     (hidden("type", "fido2"))
                     (hidden("serial", self.serial))
@@ -82,7 +82,7 @@ impl Passkey<'_> {
                     (hidden("attestationResponse", ""))
                     @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                     (passkey_errors(language, duplicate, &wrong_domain))
-                    p { (language.say("Insert the key, select Register, then touch the key.", "Stecken Sie den Schlüssel ein, wählen Sie „Registrieren“ und berühren Sie ihn.")) }
+                    p { (language.say("Insert the key, select Register, then touch the key.", "Stecken Sie den Schlüssel ein, wählen Sie „Registrieren“ und berühren Sie dann den Schlüssel.")) }
                     div.buttons { button.button.main { (Icon::Fingerprint) (language.say("Register", "Registrieren")) } }
                 }
             }

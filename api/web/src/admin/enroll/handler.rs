@@ -33,7 +33,6 @@ use crate::layout::Section;
 const MAX_SUGGESTIONS: u64 = 50;
 const DEFAULT_DIGITS: u32 = 6;
 
-/// `ANY /manage/tokens/new`.
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     let action = call.params.owned("action").unwrap_or_default();
     let result = match action.as_str() {
@@ -158,7 +157,7 @@ impl Contact {
     }
 }
 
-/// Returns the owner's page, or the token's page if it is unassigned.
+/// Returns the URL of the owner's page, or of the token's page if the token is unassigned.
 fn return_url(login: &str, realm: &str, serial: &str) -> String {
     if login.is_empty() { token_url(serial) } else { user_url(realm, login) }
 }

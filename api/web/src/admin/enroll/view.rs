@@ -155,7 +155,7 @@ impl EnrollForm<'_> {
                         @for method in EnrollMethod::OTHERS { (self.method_link(language, method)) }
                     }
                 }
-                (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card door enroll", &self.fields(language)))
+                (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card form-card enroll", &self.fields(language)))
             }
         }
     }

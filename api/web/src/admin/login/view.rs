@@ -56,7 +56,7 @@ impl LoginPage<'_> {
         html! {
             div.narrow {
                 h1 { (language.say("Administration", "Verwaltung")) }
-                form.card.door method="post" action="/manage/login" {
+                form.card.form-card method="post" action="/manage/login" {
                     (problem(language, self.problem))
                     (hidden("next", self.next))
                     (field("username", language.say("Username", "Benutzername"), "", None, &name))
@@ -99,7 +99,7 @@ impl SecondFactorPage<'_> {
                     @if self.prompt.is_empty() { (language.say("Password accepted. One more step.", "Das Passwort stimmt. Noch ein Schritt.")) }
                     @else { (self.prompt) }
                 }
-                (Form { action: "/manage/login", csrf: "" }.wrap("card door", &content))
+                (Form { action: "/manage/login", csrf: "" }.wrap("card form-card", &content))
             }
         }
     }

@@ -117,8 +117,8 @@ const PHRASES: &[Phrase] = &[
         AUTHORIZATION,
         "authorize",
         [
-            "They {} log in; others need a policy like this one",
-            "Sie {} sich anmelden; andere brauchen eine Richtlinie wie diese",
+            "They {} log in; other users need their own policy",
+            "Sie {} sich anmelden; andere Benutzer brauchen eine eigene Richtlinie",
         ],
         MAY_OR_MAY_NOT_LABELS,
     ),
@@ -173,7 +173,7 @@ const PHRASES: &[Phrase] = &[
     phrase(
         ENROLLMENT,
         "tokenlabel",
-        ["The token label in the app is {}", "In der App heißt ein Token {}"],
+        ["The token label in the app is {}", "Der Token-Name in der App lautet {}"],
         &[],
     ),
     phrase(
@@ -208,8 +208,8 @@ const PHRASES: &[Phrase] = &[
         SELF,
         "fresh_factor",
         [
-            "Changes require a second factor verified in the last {}",
-            "Änderungen brauchen einen zweiten Faktor, nicht älter als {}",
+            "Changes require second-factor verification within the last {}",
+            "Bei Änderungen darf die Zwei-Faktor-Prüfung höchstens {} zurückliegen",
         ],
         &[],
     ),
@@ -251,7 +251,7 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
     ("admin", "getserial", ["find a token by its code", "ein Token anhand des Codes finden"]),
     ("admin", "userlist", ["view users", "Benutzer sehen"]),
     ("admin", "getotp", ["retrieve token codes", "Codes von Token abrufen"]),
-    ("admin", "*", ["fully manage tokens and users", "Token und Benutzer voll verwalten"]),
+    ("admin", "*", ["fully manage tokens and users", "Token und Benutzer uneingeschränkt verwalten"]),
     ("system", "read", ["view settings and policies", "Einstellungen und Richtlinien sehen"]),
     ("system", "write", ["change settings and policies", "Einstellungen und Richtlinien ändern"]),
     (
@@ -311,8 +311,8 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
 
 /// Permissions whose names end in a token type.
 const PER_TYPE_RIGHTS: [(&str, &str, Bilingual); 2] = [
-    ("admin", "init", ["enroll tokens of type ", "Token ausrollen vom Typ "]),
-    (SELF, "enroll", ["set up their own tokens of type ", "eigene Token einrichten vom Typ "]),
+    ("admin", "init", ["enroll tokens", "Token ausrollen"]),
+    (SELF, "enroll", ["set up their own tokens", "eigene Token einrichten"]),
 ];
 
 /// Describes a permission as a verb phrase.
@@ -328,11 +328,11 @@ pub(crate) fn permission_label(language: Language, scope: &str, action: &str) ->
         let kind = action.strip_prefix(prefix)?;
         let is_type =
             !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit());
-        is_type.then(|| format!("{}{kind}", say(*text)))
+        is_type.then(|| format!("{} ({kind})", say(*text)))
     })
 }
 
-/// Returns "may ..." or "may not ...", to follow a username.
+/// Returns the phrase "may ..." or "may not ...", which is displayed after a username.
 pub(crate) fn grant_phrase(
     language: Language,
     scope: &str,
@@ -342,7 +342,7 @@ pub(crate) fn grant_phrase(
     let right = permission_label(language, scope, action)?;
     Some(match is_granted {
         true => say!(language, "may {right}", "darf {right}"),
-        false => say!(language, "may not {right}", "darf das nicht: {right}"),
+        false => say!(language, "may not {right}", "darf Folgendes nicht: {right}"),
     })
 }
 
@@ -409,7 +409,7 @@ mod tests {
             (english, "authentication", "smstext", "Hello, <otp>", "The SMS text is “Hello, <otp>”"),
             (english, "admin", "enable", "true", "They may enable tokens"),
             (german, "admin", "enable", "false", "Token aktivieren dürfen sie nicht"),
-            (english, "admin", "initHMAC", "true", "They may enroll tokens of type HMAC"),
+            (english, "admin", "initHMAC", "true", "They may enroll tokens (HMAC)"),
             (english, "audit", "*", "true", "They may do everything in this scope"),
             (english, "authentication", "qrtanurl", "https://a", "qrtanurl: https://a"),
             (english, "authentication", "nosuch", "true", "nosuch"),

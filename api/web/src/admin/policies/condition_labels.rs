@@ -72,7 +72,7 @@ pub(crate) fn time_window_presets(language: Language) -> [(&'static str, &'stati
         ("* * * * * *;", language.say("at any time", "zu jeder Zeit")),
         ("* 8-17 * * 1-5 *", language.say("on weekdays from 08:00 to 18:00", "werktags von 8 bis 18 Uhr")),
         ("* 20-23,0-5 * * * *", language.say("at night from 20:00 to 06:00", "nachts von 20 bis 6 Uhr")),
-        ("* * * * 0,6 *", language.say("at the weekend", "am Wochenende")),
+        ("* * * * 0,6 *", language.say("on weekends", "am Wochenende")),
     ]
 }
 

@@ -133,10 +133,10 @@ impl DryRun<'_> {
                 say!(language, "{user_name} does not match: {user}", "{user_name} gehört nicht zu: {user}")
             }
             Applicability::Mismatch(Column::Realm) => {
-                say!(language, "it only applies to realm {realm}", "sie gilt für den Realm {realm}")
+                say!(language, "it only applies to realm {realm}", "sie gilt nur für den Realm {realm}")
             }
             Applicability::Mismatch(Column::Client) => {
-                say!(language, "{from} is not in {client}", "{from} ist nicht in {client}")
+                say!(language, "{from} is not in {client}", "{from} liegt nicht in {client}")
             }
             Applicability::Mismatch(Column::Time) => {
                 say!(language, "outside the time window: {time}", "außerhalb des Zeitfensters: {time}")
@@ -267,7 +267,7 @@ pub(crate) fn policy_editors_note(language: Language, writers: &PolicyWriters) -
             )
             .to_owned(),
         (false, true) => language
-            .say("So would all other administrators.", "Das gilt auch für alle anderen Administratoren.")
+            .say("The same applies to all other administrators.", "Das gilt auch für alle anderen Administratoren.")
             .to_owned(),
         (false, false) => say!(
             language,

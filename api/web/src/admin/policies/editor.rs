@@ -1,4 +1,4 @@
-//! The policy editor: fill-in sentences, a dry run, and the raw fields. Edits to raw fields take precedence.
+//! Renders the policy editor: a guided form, a dry run and raw text fields. Editing a raw field overrides the form.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -211,7 +211,7 @@ impl Editor<'_> {
         self.action_query.to_lowercase().split_whitespace().all(|word| text.contains(word))
     }
 
-    /// Renders the scope's remaining actions, starting with those that have a sentence template.
+    /// Renders the actions that can still be added to the policy. Those with a sentence template come first.
     fn available_actions(&self, language: Language) -> Markup {
         let has_label =
             |offer: &&Action| Sentence::of(language, &self.policy.scope, &offer.name, &offer.value).is_some();

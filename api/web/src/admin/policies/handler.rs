@@ -29,7 +29,6 @@ use crate::layout::{Notice, Section};
 
 pub(super) const WRITE: &str = "system/write";
 
-/// `GET /manage/policies`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
     let search = PolicySearch::run(&call, &ctx).await?;
@@ -115,7 +114,7 @@ fn scopes() -> Vec<templates::Scope> {
 }
 
 fn not_found(name: &str) -> Refusal {
-    Refusal::Other(format!("there is no policy '{name}'"))
+    Refusal::Other(format!("policy '{name}' not found"))
 }
 
 async fn load_draft(call: &Call, name: &str) -> Result<Draft, Failure> {

@@ -213,7 +213,7 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
     }
 }
 
-/// Renders the delete confirmation. `seen` is the displayed version, used to detect concurrent edits.
+/// Renders the delete confirmation. `version` is the one displayed, used to detect concurrent edits.
 pub(crate) fn confirm_removal(language: Language, policy: &Policy, seen: &str, csrf: &str) -> Markup {
     let address = url(&policy.name);
     let conditions = policy.conditions_summary(language);
@@ -239,7 +239,7 @@ pub(crate) fn confirm_removal(language: Language, policy: &Policy, seen: &str, c
     html! { div.rule { (note.banner()) } }
 }
 
-/// Renders the button that undoes enabling or disabling. It has no effect if the policy no longer matches `seen`.
+/// Renders the button that undoes enabling or disabling. Has no effect if the policy no longer matches `version`.
 pub(crate) fn undo(language: Language, name: &str, seen: &str, action: &str, csrf: &str) -> Markup {
     let address = url(name);
     let button = html! {

@@ -378,7 +378,7 @@ fn setting_field(language: Language, kind: ProviderClass, setting: &Field, value
             "Leer lassen, um das gespeicherte Passwort zu behalten",
         ),
         _ if setting.value_type == FieldType::Mapping => {
-            language.say("One per line, such as customer: 17", "Einer pro Zeile, etwa kunde: 17")
+            language.say("One per line, e.g. “customer: 17”", "Einer pro Zeile, etwa „kunde: 17“")
         }
         _ => help,
     };

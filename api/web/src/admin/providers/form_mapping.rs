@@ -251,7 +251,7 @@ fn clear_masked(sent: &Value, displayed: Value) -> Value {
     }
 }
 
-/// Redacts text that cannot be parsed, by dropping the value from each line that names a secret.
+/// Redacts unparsable text by removing the value from every line that contains the name of a secret setting.
 fn redact_secret_lines(text: &str) -> String {
     let line = |line: &str| match line.split_once(':') {
         Some((name, value)) if is_secret(line) && !value.contains(SECRET_MASK) => format!("{name}: "),

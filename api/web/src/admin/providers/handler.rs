@@ -26,7 +26,6 @@ use crate::layout::Section;
 /// Default provider timeout in seconds.
 const DEFAULT_TIMEOUT: &str = "5";
 
-/// `GET /manage/messages`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Messages).await?;
     let rows: Vec<Row> = call.run_as("system/getProvider", ListProviders).await?.iter().map(row).collect();
@@ -44,7 +43,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let all = list_providers(&call, channel).await?;
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
-    let missing = || Refusal::Other(format!("there is no {} provider {name}", channel.name()));
+    let missing = || Refusal::Other(format!("{} provider {name} not found", channel.name()));
     let stored = found.ok_or_else(missing)?;
     let kind = kind(&stored).ok_or_else(|| invalid("class", "not supported by this version"))?;
     ProviderContext { channel, kind, name, is_only, stored: Some(stored) }.respond(call).await

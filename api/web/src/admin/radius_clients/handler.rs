@@ -16,7 +16,6 @@ use crate::layout::Section;
 
 const PAGE: &str = Tab::Radius.url();
 
-/// `ANY /manage/radius`.
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let Some(action) = call.params.owned("action") else {
         return render_page(&call, TestResult::default(), None).await;

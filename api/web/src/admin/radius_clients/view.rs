@@ -140,7 +140,7 @@ impl RadiusClientsPage<'_> {
             Dialog::Remove(name) => {
                 let warning = language.say(
                     "Requests from this client will be ignored, so users can no longer log in through it.",
-                    "Anfragen dieses Clients werden dann ignoriert. Anmeldungen sind dort nicht mehr möglich.",
+                    "Anfragen dieses Clients werden dann ignoriert. Anmeldungen über ihn sind nicht mehr möglich.",
                 );
                 let fields = html! { p.soft { (warning) } (hidden("name", name)) };
                 (
@@ -183,7 +183,7 @@ impl RadiusClientsPage<'_> {
                 (hidden("name", &client.name))
             }
             (text_field("address", &client.addresses, language.say("Addresses", "Adressen"),
-                language.say("Source IP addresses or networks: 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients: 192.0.2.10, 10.1.0.0/16")))
+                language.say("Source IP addresses or networks, such as 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients, etwa 192.0.2.10, 10.1.0.0/16")))
             (field("realm", "Realm", "", None, &dropdown("realm", &realms, &client.realm)))
             (field("secret", language.say("Shared secret", "Shared Secret"), secret_help, None, &password("secret")))
             (text_field("certificate", &client.certificate, language.say("Certificate hostname", "Hostname im Zertifikat"),

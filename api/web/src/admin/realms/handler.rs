@@ -18,13 +18,12 @@ use crate::admin::resolvers::handler::{other_resolvers, refusal, set_realm};
 use crate::admin::resolvers::view::{ResolverType, realm_url};
 use crate::layout::Section;
 
-/// `ANY /manage/realms/{name}`.
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let name = RealmName::normalized(call.path_param("name"));
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
     let overview = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
     let realm = overview.realms.iter().find(|realm| realm.name == name);
-    let realm = realm.ok_or_else(|| Refusal::Other(format!("there is no realm {name}")))?;
+    let realm = realm.ok_or_else(|| Refusal::Other(format!("realm {name} not found")))?;
     let problem = match call.params.text("action") {
         None => None,
         Some(action) => match run_action(&call, action, realm, &overview).await {
@@ -110,7 +109,7 @@ async fn run_action(
     Ok(Flash { action: flash_action, subject: name.as_str(), count: 1 }.redirect_to(&page_url))
 }
 
-/// Returns the realm's resolvers after moving one up, removing one or adding one.
+/// Applies the requested change (move up, remove or add) to the realm's resolvers and returns the new list.
 fn edit_members<'a>(
     action: &str,
     resolver: &str,

@@ -24,7 +24,7 @@ pub(crate) struct RealmPage<'a> {
     pub(crate) others: &'a [String],
     pub(crate) is_default: bool,
     pub(crate) is_admin: bool,
-    /// Set to show the delete confirmation. Holds the token count if the administrator may view it.
+    /// `Some` if the delete confirmation is shown. Holds the token count if the administrator may view it.
     pub(crate) removal: Option<Option<u64>>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_change: bool,

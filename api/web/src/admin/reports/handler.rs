@@ -28,7 +28,6 @@ const DEFAULT_RETENTION_DAYS: u64 = 365;
 /// Matches all realms, and tokens without a realm.
 const ALL_REALMS: &str = "*";
 
-/// `ANY /manage/reports`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("reporting/delete_before");
     let problem = match call.params.owned("action").as_deref() {

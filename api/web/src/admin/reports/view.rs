@@ -260,9 +260,9 @@ fn reporting_disabled_note(language: Language) -> Markup {
         tone: Tone::Info,
         title: language.say("Reporting is not enabled", "Berichte sind nicht aktiviert"),
         text: language.say(
-            "To record the token count whenever it changes, add a policy with the scope reporting and the action \
-             token_total.",
-            "Mit einer Richtlinie im Bereich reporting und der Aktion token_total wird die Zahl der Token aufgezeichnet, sobald sie sich ändert.",
+            "To record the token count whenever it changes, add a policy in the “reporting” scope with the \
+             “token_total” action.",
+            "Mit einer Richtlinie im Bereich „reporting“ und der Aktion „token_total“ wird die Zahl der Token aufgezeichnet, sobald sie sich ändert.",
         ),
         buttons: Some(add),
     }
@@ -292,7 +292,7 @@ fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
 /// Chart height in SVG user units.
 const HEIGHT: u64 = 100;
 
-/// Renders a step chart. `top` is the maximum across all charts, so that they share one scale.
+/// Renders a step chart. `y_max` is the maximum across all charts, so that they share one scale.
 fn chart(language: Language, steps: &[Option<u64>], top: u64) -> Markup {
     let mut path = String::new();
     let mut has_previous = false;

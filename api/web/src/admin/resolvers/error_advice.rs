@@ -24,7 +24,7 @@ pub(super) const fn title(language: Language, cause: &FailureCause) -> &'static 
         FailureCause::TlsFailed => ("TLS connection failed", "TLS-Fehler"),
         FailureCause::UnknownHost => ("Host not found", "Host nicht gefunden"),
         FailureCause::ConnectionRefused => ("Connection refused", "Verbindung abgelehnt"),
-        FailureCause::NoResponse => ("Connection timed out", "Timeout der Verbindung"),
+        FailureCause::NoResponse => ("Connection timed out", "Verbindungs-Timeout"),
         FailureCause::BaseDnNotFound => ("Base DN not found", "Basis-DN nicht gefunden"),
         FailureCause::DatabaseNotFound => ("Database not found", "Datenbank nicht gefunden"),
         FailureCause::TableNotFound => ("Table or column not found", "Tabelle oder Spalte nicht gefunden"),
@@ -75,7 +75,7 @@ const fn general_advice(cause: &FailureCause) -> (&'static str, &'static str) {
         ),
         FailureCause::CertificateExpired => (
             "Renew the server’s certificate. If it is still valid, check the system clocks.",
-            "Erneuern Sie das Zertifikat des Servers. Ist es aktuell, prüfen Sie die Systemzeit.",
+            "Erneuern Sie das Zertifikat des Servers. Falls es noch gültig ist, prüfen Sie die Systemzeit.",
         ),
         FailureCause::CertificateInvalid => (
             "The server needs its own server certificate, not a CA certificate.",
@@ -119,7 +119,7 @@ const fn general_advice(cause: &FailureCause) -> (&'static str, &'static str) {
         ),
         FailureCause::NoUsableLine => (
             "Each line must use the /etc/passwd format: login:hash:id:…",
-            "Jede Zeile muss dem Format von /etc/passwd folgen: login:hash:id:…",
+            "Jede Zeile muss dem Format von /etc/passwd entsprechen: login:hash:id:…",
         ),
         FailureCause::Other => ("See the error message below.", "Details stehen in der folgenden Meldung."),
     }

@@ -46,7 +46,7 @@ const SQL_DEFAULTS: [(&str, &str); 4] = [
     ("Limit", "0"),
 ];
 
-/// Returns the fields of the form. Imported users and administrators have none.
+/// Returns the form fields for a resolver type. The types for imported users and local administrators have none.
 pub(crate) const fn fields_of(kind: ResolverType) -> &'static [Field] {
     match kind {
         ResolverType::ActiveDirectory | ResolverType::Directory => resolver::fields(ResolverKind::Ldap),
@@ -124,7 +124,7 @@ pub(crate) fn stored_values(view: &ResolverView) -> Values {
     view.data.iter().filter(|(name, _)| !is_secret(name)).map(display_field).collect()
 }
 
-/// Overlays the submitted values, except for secrets.
+/// Overwrites `values` with the submitted form values, except for secrets.
 pub(crate) fn with_submitted(mut values: Values, params: &Params) -> Values {
     let submitted = params.iter().filter(|(name, _)| !is_secret(name));
     values.extend(submitted.map(|(name, text)| (name.to_owned(), text.to_owned())));
@@ -176,7 +176,7 @@ fn parse_mapping(name: &str, text: &str) -> Result<String, Refusal> {
     let mut all = BTreeMap::new();
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
         let Some((field, value)) = line.split_once('=') else {
-            return Err(invalid(name, &format!("'{line}': expected a line such as email = mail")));
+            return Err(invalid(name, &format!("'{line}': expected a line such as 'email = mail'")));
         };
         all.insert(field.trim(), value.trim());
     }

@@ -17,7 +17,6 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::layout::Section;
 
-/// `ANY /manage/stores`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if call.params.text("action") == Some("realm") {
         return match create_realm(&call).await {

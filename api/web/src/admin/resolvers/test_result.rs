@@ -57,7 +57,7 @@ pub(crate) struct Placement {
     pub(crate) problem: Option<String>,
 }
 
-/// Form value for a realm that is created along with the resolver. It is not a valid realm name.
+/// The form value that means "create a new realm". It cannot clash, because it is not a valid realm name.
 pub(crate) const NEW_REALM: &str = ":new";
 
 impl Placement {
@@ -75,7 +75,7 @@ impl Placement {
                         None, &dropdown("realm", &all, &self.realm)))
                     div.new-realm {
                         (field("new_realm", language.say("Name of the new realm", "Name des neuen Realms"),
-                            language.say("For example office", "Zum Beispiel office"), None, &text("new_realm", "text", &self.new_realm)))
+                            language.say("For example “office”", "Zum Beispiel „office“"), None, &text("new_realm", "text", &self.new_realm)))
                     }
                 }
             }

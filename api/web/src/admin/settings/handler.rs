@@ -31,7 +31,6 @@ struct Submission {
     new_problem: Option<String>,
 }
 
-/// `ANY /manage/settings`.
 pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
         AdminContext::open(&call, Section::Settings).await?.require("system/write")?;

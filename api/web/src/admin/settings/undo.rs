@@ -1,4 +1,4 @@
-//! Carries saved changes to the next page, which confirms them and offers to undo them.
+//! Passes the saved changes to the next page, which shows a confirmation and an undo button.
 //!
 //! The data travels in the URL and is signed with the session's CSRF token, so an attacker cannot craft a link whose
 //! "Undo" button changes settings.

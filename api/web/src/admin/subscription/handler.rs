@@ -13,7 +13,6 @@ use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::layout::Section;
 
-/// `ANY /manage/subscription`.
 pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
         AdminContext::open(&call, Section::Settings).await?.require("system/write")?;

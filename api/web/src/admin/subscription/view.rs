@@ -93,7 +93,7 @@ fn empty_state(language: Language) -> Markup {
         title: language.say("No subscription required", "Keine Subskription erforderlich"),
         text: language.say(
             "All features work without one. If you have a LinOTP subscription, you can track its usage here.",
-            "Alle Funktionen sind auch ohne verfügbar. Wenn Sie eine LinOTP-Subskription haben, sehen Sie hier \
+            "Alle Funktionen sind frei verfügbar. Wenn Sie eine LinOTP-Subskription haben, sehen Sie hier \
              deren Nutzung.",
         ),
         buttons: None,
@@ -106,7 +106,7 @@ impl Subscription<'_> {
         let usage = self.usage.map(|usage| usage_text(language, usage));
         let impact = language.say(
             "Logins and enrollment are not affected.",
-            "Anmeldungen und neue Token sind weiter möglich.",
+            "Anmeldungen und das Ausrollen von Token sind weiterhin möglich.",
         );
         let note = match self.problem {
             Some(problem) => Note {

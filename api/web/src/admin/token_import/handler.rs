@@ -27,7 +27,6 @@ const PAGE: &str = "/manage/tokens/import";
 /// Maximum number of skipped lines listed on the result page.
 const MAX_LISTED_LINES: usize = 20;
 
-/// `ANY /manage/tokens/import`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("admin/loadtokens");
     let ctx = AdminContext::open(&call, Section::Tokens).await?;

@@ -340,7 +340,7 @@ impl TokenDetail<'_> {
             Dialog::Remove => dialog_form(
                 &say!(language, "Delete {0}?", "{0} löschen?", self.serial),
                 match self.owner {
-                    Some(_) => language.say("The owner will no longer be able to log in with it. This cannot be undone.", "Damit kann sich niemand mehr anmelden. Das lässt sich nicht rückgängig machen."),
+                    Some(_) => language.say("The owner will no longer be able to log in with it. This cannot be undone.", "Der Besitzer kann sich dann nicht mehr damit anmelden. Das lässt sich nicht rückgängig machen."),
                     None => language.say("This cannot be undone.", "Das lässt sich nicht rückgängig machen."),
                 },
                 &html! {},
@@ -404,7 +404,7 @@ pub(crate) fn replacement_page(
         text: &if password.is_empty() {
             say!(
                 language,
-                "Until {until}, codes are sent instead ({serial}).",
+                "Codes will be sent to the user until {until} ({serial}).",
                 "Bis {until} werden stattdessen Codes gesendet ({serial})."
             )
         } else {

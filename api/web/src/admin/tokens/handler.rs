@@ -27,7 +27,6 @@ use crate::layout::Section;
 const ROWS: u64 = 15;
 const MAX_LISTED_USERS: usize = 5;
 
-/// `ANY /manage/tokens`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.owned("action") {
         return bulk::handler::handle(call, &action).await;
@@ -162,7 +161,7 @@ pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>
 }
 
 impl Search {
-    /// Returns the URL of the only matching user or token. Live searches never redirect.
+    /// If exactly one user or token matches, returns its URL to redirect to. Live searches never redirect.
     fn single_match_url(&self, call: &Call) -> Option<String> {
         if self.query.is_empty() || call.page_request.is_fragment {
             return None;

@@ -239,7 +239,7 @@ impl TokensPage<'_> {
                     h2 { (language.say("No matching tokens", "Keine Treffer")) }
                     @if !self.query.is_empty() {
                         p.soft { (language.say("The search covers serials, descriptions, owners and current codes.",
-                            "Gesucht in Seriennummern, Beschreibungen, Besitzern und aktuellen Codes.")) }
+                            "Gesucht wird in Seriennummern, Beschreibungen, Besitzern und aktuellen Codes.")) }
                     }
                 }
             }

@@ -96,7 +96,7 @@ impl UserPage<'_> {
                 "Das Handy oder der Schlüssel wurde nie gekoppelt. Rollen Sie das Token erneut aus.",
             ),
             DiagnosisReason::TokenForbidden => {
-                ("This token type is blocked by a policy.", "Eine Richtlinie verbietet diese Art von Token.")
+                ("This token type is blocked by a policy.", "Eine Richtlinie verbietet diesen Token-Typ.")
             }
             DiagnosisReason::OutOfScope => (
                 "The token’s scope does not allow this kind of login.",
@@ -109,7 +109,7 @@ impl UserPage<'_> {
             DiagnosisReason::NoToken => return self.no_token_text(language),
             DiagnosisReason::UserForbidden => (
                 "No policy with the “authorize” action applies to this user.",
-                "Für diesen Benutzer gilt keine Richtlinie mit der Aktion authorize.",
+                "Für diesen Benutzer gilt keine Richtlinie mit der Aktion „authorize“.",
             ),
             DiagnosisReason::Forwarded => (
                 "The credentials are checked by the server specified in a policy.",
@@ -159,7 +159,7 @@ impl UserPage<'_> {
             ),
             LastLogin::WrongCode => (
                 "However, the last code was wrong. It was mistyped or already used, or the token is out of sync.",
-                "Der letzte Code war jedoch falsch: vertippt, schon benutzt, oder das Token ist nicht synchron.",
+                "Der letzte Code war jedoch ungültig. Er war vertippt oder schon benutzt, oder das Token ist nicht synchron.",
             ),
             LastLogin::WrongPin => (
                 "However, the last PIN or password was wrong.",

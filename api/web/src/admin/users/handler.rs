@@ -35,7 +35,6 @@ use crate::layout::Section;
 
 const ROWS: u64 = 20;
 
-/// `GET /manage/users`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let params = &call.params;
@@ -162,7 +161,7 @@ async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure
     }
 }
 
-/// Looks up the user's resolver entry. Returns `None` without permission to list users.
+/// Looks up the user in the resolver. Returns `None` if the caller may not list users.
 async fn entry(
     call: &Call,
     ctx: &AdminContext,

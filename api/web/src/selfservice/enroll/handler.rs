@@ -61,7 +61,7 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
         TokenType::find(code).and_then(|known| portal.account.address(known)).unwrap_or(("", true));
     let page = EnrollForm {
         code,
-        // Ignore values from the URL, since a link could prefill an attacker's number.
+        // Ignore values from the URL, since a crafted link could prefill an attacker's phone number.
         value: call.params.text("typed").filter(|_| call.page_request.is_post).unwrap_or(stored),
         is_read_only: !may_edit,
         accepts_code: portal.account.is_permitted(&GET_SERIAL),

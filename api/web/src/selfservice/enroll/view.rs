@@ -12,7 +12,6 @@ use crate::selfservice::second_factor::view::FactorForm;
 pub(crate) const ENROLLABLE: [&str; 12] =
     ["totp", "fido2", "push", "tan", "stock", "sms", "email", "qr", "yubico", "hmac", "motp", "pw"];
 
-/// Returns true if enrolling this type needs no input.
 pub(crate) fn needs_no_input(code: &str) -> bool {
     matches!(code, "totp" | "hmac" | "fido2" | "push" | "qr")
 }
@@ -113,7 +112,7 @@ pub(crate) fn type_picker(viewer: Viewer<'_>, codes: &[&str]) -> PortalPage {
 
 #[derive(Clone, Debug)]
 pub(crate) struct EnrollForm<'a> {
-    /// One of [`ENROLLABLE`].
+    /// One of [`ENROLLABLE_TYPES`].
     pub(crate) code: &'a str,
     /// The prefilled phone number, email address or serial.
     pub(crate) value: &'a str,
@@ -169,7 +168,7 @@ impl EnrollForm<'_> {
             Layout::Narrow,
             name,
             &format!("{hint}."),
-            viewer.form(&format!("/selfservice/new/{}", self.code), "begin", "card door", &content),
+            viewer.form(&format!("/selfservice/new/{}", self.code), "begin", "card form-card", &content),
         )
     }
 }

@@ -106,7 +106,7 @@ impl Home<'_> {
         );
         let moved = label(
             ["I have a new phone", "Ich habe ein neues Handy"],
-            ["Move your codes in a minute", "In einer Minute umziehen"],
+            ["Switch over in about a minute", "Aufs neue Handy wechseln"],
         );
         let refused = label(
             ["My codes don’t work", "Meine Codes werden abgelehnt"],

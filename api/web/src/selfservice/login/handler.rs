@@ -1,4 +1,4 @@
-//! `/selfservice/login`, `logout` and `help`.
+//! Handlers for the portal's sign-in, sign-out and help pages.
 
 use serde_json::json;
 use tessera_api_http::call::Call;

@@ -26,7 +26,7 @@ impl FirstStep<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let realms: Vec<(&str, &str)> = self.realms.iter().map(|realm| (*realm, *realm)).collect();
         let body = html! {
-            div.card.door {
+            div.card.form-card {
                 form.question method="post" action="/selfservice/login" {
                     (error_note(viewer, self.error)) (hidden("next", self.next))
                     (field("username", viewer.say("Username", "Benutzername"), "", None, &html! {
@@ -66,7 +66,7 @@ pub(crate) struct SecondStep<'a> {
     /// Whether a signed-in user is confirming a change.
     pub(crate) is_step_up: bool,
     pub(crate) address: &'a str,
-    /// The preferred method, if it needs a challenge first.
+    /// The user's preferred sign-in method. Only set if that method requires a challenge.
     pub(crate) preferred: Option<TokenCard>,
     pub(crate) factor_form: Option<FactorForm>,
     pub(crate) others: Vec<TokenCard>,
@@ -99,7 +99,7 @@ impl SecondStep<'_> {
             )
         };
         let body = html! {
-            div.card.door {
+            div.card.form-card {
                 (error_note(viewer, self.error.as_ref()))
                 @if let Some(method) = &self.preferred { (choose(method, "button main wide")) }
                 @match (&self.preferred, &self.factor_form) {
@@ -127,7 +127,6 @@ impl SecondStep<'_> {
     }
 }
 
-/// Renders the help page with the configured helpdesk contact.
 pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     let lead = viewer.say(
         "After verifying your identity, the helpdesk can give you a temporary password or a link to set up a new \
@@ -136,7 +135,7 @@ pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
          neues Handy.",
     );
     let body = html! {
-        @if let Some(contact) = contact { p.card.door { (contact) } }
+        @if let Some(contact) = contact { p.card.form-card { (contact) } }
         p.block { a.button href=(HOME) { (viewer.say("Back", "Zurück")) } }
     };
     PortalPage::new(
@@ -147,12 +146,12 @@ pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     )
 }
 
-/// Renders a link's landing page. Only the button redeems the link, because mail scanners open links automatically.
+/// Renders an enrollment link's page. Redeeming it takes a click, because mail scanners open links automatically.
 pub(crate) fn link(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
     let lead = say!(
         viewer.language,
         "This link is for the account {login} and works only once. Have your phone or security key ready.",
-        "Für das Konto {login}. Halten Sie Handy oder Schlüssel bereit: Dieser Link gilt nur einmal."
+        "Dieser Link gilt einmalig für das Konto {login}. Halten Sie Ihr Handy oder Ihren Sicherheitsschlüssel bereit."
     );
     let content =
         html! { (hidden("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
@@ -161,7 +160,7 @@ pub(crate) fn link(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
         Layout::Narrow,
         title,
         &lead,
-        viewer.form("/selfservice/link", "follow", "card door", &content),
+        viewer.form("/selfservice/link", "follow", "card form-card", &content),
     )
 }
 
@@ -172,7 +171,7 @@ pub(crate) fn invalid_link(viewer: Viewer<'_>, contact: Option<&str>) -> PortalP
          did not use it yourself.",
         "Der Link ist abgelaufen oder wurde bereits verwendet. Bitten Sie Ihren Helpdesk um einen neuen. Falls Sie den Link nicht selbst verwendet haben, weisen Sie darauf hin.",
     );
-    let body = html! { @if let Some(contact) = contact { p.card.door { (contact) } } };
+    let body = html! { @if let Some(contact) = contact { p.card.form-card { (contact) } } };
     PortalPage::new(
         Layout::Narrow,
         viewer.say("This link is no longer valid", "Dieser Link gilt nicht mehr"),

@@ -88,7 +88,7 @@ impl FactorForm {
                         p { (viewer.say("Scan this with the app on your phone.", "Scannen Sie den QR-Code mit der App auf Ihrem Handy.")) }
                         img.qr.large src=(image) alt=(viewer.say("QR code", "QR-Code"));
                     } @else {
-                        p { (viewer.say("Open the app on your phone and confirm.", "Öffnen Sie die App auf Ihrem Handy und bestätigen Sie.")) }
+                        p { (viewer.say("Open the app on your phone and confirm.", "Öffnen Sie die App auf Ihrem Handy und bestätigen Sie die Anfrage.")) }
                         @if !prompt.is_empty() { p { (viewer.say("Tap ", "Tippen Sie auf ")) b.secret { (prompt) } } }
                     }
                     @if *takes_code {
@@ -135,6 +135,6 @@ pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Markup {
         "Unter dieser Adresse funktionieren keine Passkeys. Wenden Sie sich an Ihren Helpdesk.",
     );
     let duplicate =
-        viewer.say("This device already has your passkey.", "Dieses Gerät hat Ihren Passkey schon.");
+        viewer.say("This device already has your passkey.", "Ihr Passkey ist schon auf diesem Gerät.");
     token::passkey_errors(viewer.language, duplicate, wrong_domain)
 }

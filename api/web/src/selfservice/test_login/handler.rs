@@ -40,7 +40,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     }
     let (verdict, outcome) = match issued {
         _ if !call.page_request.is_post => (None, ReplyOutcome::Ok),
-        // The phone has responded. Record a rejection, so that reloading this page cannot cancel out failed guesses.
+        // The phone has responded. Count this as rejected, or reloading the page would offset failed guesses.
         Some(issued) if !issued.open => {
             (Some(Verdict { accepted: issued.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
         }

@@ -44,7 +44,7 @@ impl TestLogin<'_> {
             ("/auth/challenge-response", viewer.say("Challenge-response", "Challenge-Response")),
         ];
         let body = html! {
-            form.card.door method="post" action=(self.address) data-wait=[self.poll_url] {
+            form.card.form-card method="post" action=(self.address) data-wait=[self.poll_url] {
                 @if let Some((tone, title)) = verdict { div role="status" { (Note { tone, title, text: "", buttons: None }.inline()) } }
                 @if let Some((transaction, message)) = self.challenge {
                     (hidden("user", self.user)) (hidden("transactionid", transaction)) (hidden("ticket", self.ticket))

@@ -35,7 +35,7 @@ impl PortalContext {
         };
         let target =
             ["phone", "email_address"].into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
-        // Trying a recovery code would use it up.
+        // Recovery codes cannot be tested, because the test would consume one.
         let can_test = token.is_usable() && token.codes_left.is_none() && self.account.is_permitted(&VERIFY);
         let can_finish =
             token.is_unconfirmed || (!token.is_finished() && self.account.types.contains(&token.token_type));

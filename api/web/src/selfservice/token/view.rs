@@ -82,7 +82,7 @@ impl TokenCard {
     /// Renders the page that tests the token or completes its setup, without showing the seed again.
     pub(crate) fn verify_page(&self, viewer: Viewer<'_>, prompt: &FactorForm, may_renew: bool) -> PortalPage {
         let body = html! {
-            div.card.door { (prompt.render(viewer, "main")) }
+            div.card.form-card { (prompt.render(viewer, "main")) }
             @if may_renew {
                 div.else { (viewer.form(&self.verify_url(), "renew", "", &html! { button.plain.link { (viewer.say("Start over", "Von vorn beginnen")) } })) }
             }
@@ -124,14 +124,14 @@ impl TokenPage<'_> {
                 (error_note(viewer, self.error))
                 p { (method.state.render(viewer.language)) }
                 @if is_allowed("rename") {
-                    (viewer.form(&address, "rename", "card door", &html! {
+                    (viewer.form(&address, "rename", "card form-card", &html! {
                         (field("description", "Name", viewer.say("For example: Work phone", "Zum Beispiel: Diensthandy"), None,
                             &html! { input.input #description name="description" value=(method.description) maxlength="80" aria-describedby="description-help"; }))
                         div.buttons { button.button.main { (viewer.say("Save", "Speichern")) } }
                     }))
                 }
                 @if is_allowed("pin") {
-                    (viewer.form(&address, "pin", "card door", &html! {
+                    (viewer.form(&address, "pin", "card form-card", &html! {
                         (field("pin", viewer.say("App PIN", "PIN der App"), "", None, &html! { input.input #pin type="password" name="pin" autocomplete="off" required; }))
                         div.buttons { button.button { (viewer.say("Set PIN", "PIN setzen")) } }
                     }))

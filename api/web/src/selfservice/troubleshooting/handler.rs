@@ -1,4 +1,4 @@
-//! `/selfservice/lost`, `moved`, `refused` and `pin`.
+//! Handlers for the troubleshooting pages under `/selfservice`: `lost`, `moved`, `refused` and `pin`.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -58,7 +58,7 @@ pub(crate) async fn new_phone(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(&call, SessionStage::Password).await?;
     require(portal.may_resync())?;
-    let is_submitted = form_action(&call) == "mend";
+    let is_submitted = form_action(&call) == "resync";
     if is_submitted {
         let [first, second] = ["otp", "second"].map(|name| call.params.take_secret(name).unwrap_or_default());
         if call
@@ -66,9 +66,9 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
             .await?
         {
             return Ok(if portal.account.stage == SessionStage::Complete {
-                redirect_home("mend")
+                redirect_home("resync")
             } else {
-                see_other("/selfservice/confirm?did=mend")
+                see_other("/selfservice/confirm?did=resync")
             });
         }
     }

@@ -21,7 +21,7 @@ pub(crate) fn lost_phone_page(viewer: Viewer<'_>, methods: &[TokenCard]) -> Port
     let body = html! {
         @if !methods.is_empty() { ul.card.block { @for method in methods { (method.list_item(viewer, &block(method))) } } }
         p.soft.small.after {
-            (viewer.say("To set up a replacement, use another sign-in method or contact ", "Für den Ersatz brauchen Sie eine andere Anmeldemethode oder "))
+            (viewer.say("To set up a replacement, use another sign-in method or contact ", "Um einen Ersatz einzurichten, nutzen Sie eine andere Anmeldemethode oder kontaktieren Sie "))
             a href="/selfservice/help" { (viewer.say("your helpdesk", "Ihren Helpdesk")) } "."
         }
     };
@@ -72,14 +72,14 @@ pub(crate) fn resync(
         (field("otp", viewer.say("Current code", "Aktueller Code"), "", None,
             &html! { input.input.digits #otp name="otp" inputmode="numeric" autocomplete="off" required autofocus; }))
         (field("second", viewer.say("Next code", "Nächster Code"),
-            viewer.say("Wait until it changes, or press the button again.", "Warten Sie, bis er wechselt, oder drücken Sie den Knopf noch einmal."), None,
+            viewer.say("Wait for the code to change, or press the button again.", "Warten Sie auf den nächsten Code oder drücken Sie die Taste erneut."), None,
             &html! { input.input.digits #second name="second" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) aria-describedby="second-help" required; }))
         button.button.main.wide { (viewer.say("Resync", "Synchronisieren")) }
     };
     let unusable: Vec<&TokenCard> = methods.iter().filter(|method| method.state != State::Ready).collect();
     let body = html! {
         @if !unusable.is_empty() { ul.card.block { @for method in unusable { (method.list_item(viewer, &html! {})) } } }
-        (viewer.form("/selfservice/refused", "mend", "card door", &content))
+        (viewer.form("/selfservice/refused", "resync", "card form-card", &content))
         p.else { a href="/selfservice/help" { (viewer.say("I still need help", "Ich brauche weitere Hilfe")) } }
     };
     let lead = viewer.say(

@@ -66,7 +66,7 @@ pub(crate) struct ProgramYubikeys {
 /// The enrollment request for a key, and the `ykman` invocation that programs it.
 struct Plan {
     token: InitRequest,
-    /// The arguments of `ykman otp`, including the secret, for a printed command.
+    /// The `ykman otp` arguments shown by `--print`. They include the secret.
     printed_args: Vec<String>,
     /// The arguments without the secret.
     arguments: Vec<String>,

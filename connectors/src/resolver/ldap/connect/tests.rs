@@ -130,7 +130,7 @@ async fn every_address_is_tried() {
     }
 }
 
-/// A second, equally slow address does not shorten the timeout either.
+/// Also checks that adding a second slow address does not shorten the timeout.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn refused_address_does_not_shorten_timeout_of_slow_address() {

@@ -154,7 +154,7 @@ fn reseal_batch_conflicts_with_token_change() {
 fn switch_rejects_unknown_key_and_ignores_current_key() {
     let mut state = cluster();
     let missing = state.run(&SwitchKey { to: KeyId(7) }).unwrap_err();
-    assert_eq!(missing.to_string(), "this node does not hold key 7");
+    assert_eq!(missing.to_string(), "this node does not have key 7");
     assert!(!state.last_audit().success);
     assert_eq!(state.run(&SwitchKey { to: KeyId(1) }), Ok(KeyId(1)));
     assert_eq!(current_key(&state).unwrap().0, KeyId(1));

@@ -26,7 +26,7 @@ use crate::user::{RealmName, Serial};
 pub const REALM_ACTIONS: [&str; 5] =
     ["admin/init", "admin/assign", "admin/tokenrealm", "admin/copyTokenUser", "admin/losttoken"];
 
-/// Audit detail patterns of logins that assigned or enrolled a token. `%` is a wildcard.
+/// Patterns that match the audit detail of a login that assigned or enrolled a token. `%` is a wildcard.
 pub const ASSIGNING_LOGIN_PATTERNS: [&str; 2] =
     ["token % was assigned to user %", "%enrolled automatically%"];
 

@@ -1,4 +1,4 @@
-//! Selects challenge-response for token types that also accept PIN and OTP in one step.
+//! Decides whether to use challenge-response for token types that also accept PIN and OTP in one step.
 
 use super::{Context, LoginInput};
 use crate::decide::pin::policy_realms;

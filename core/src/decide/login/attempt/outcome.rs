@@ -142,8 +142,8 @@ impl TokenChecker<'_> {
         verdict
     }
 
-    /// Closes an answered challenge. If the code came without a transaction id, the challenge is marked valid only when
-    /// it must belong to this login. Otherwise another polling client could mistake the success for its own.
+    /// Closes an answered challenge. Without a transaction ID, the challenge is marked valid only if it is certain to
+    /// belong to this login. Otherwise another client that is polling it could treat its own login as successful.
     fn close(&self, cx: &mut Context<'_>, answered: &StoredChallenge, token: &TokenV1) {
         let is_own = self.login.transaction.is_some() || {
             let all = challenge::unexpired_for_token(cx, &answered.record.serial, token, None);
@@ -270,8 +270,8 @@ impl TokenChecker<'_> {
 enum FailureScope {
     All,
     PinMatching,
-    /// Only the tokens whose challenge was answered incorrectly, because the login was meant for a token whose server
-    /// has not responded. Otherwise an outage would allow unlimited guesses.
+    /// Only tokens whose challenge was answered incorrectly. Used while the intended token's server has not responded.
+    /// Wrong answers must still count, or an outage would allow unlimited guesses.
     WrongAnswers,
 }
 

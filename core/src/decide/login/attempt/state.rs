@@ -84,7 +84,7 @@ impl CandidateToken<'_> {
     }
 }
 
-/// The reason a token check ended early.
+/// The reason why a token check ended early.
 pub(super) enum Interruption {
     /// Aborts the whole request.
     Stop(Stop),

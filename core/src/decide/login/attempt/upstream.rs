@@ -4,8 +4,8 @@ use super::{CheckResult, Context, TokenChecker};
 use crate::decision::Stop;
 
 impl TokenChecker<'_> {
-    /// Checks the tokens that an upstream server verifies, unless a local token has already matched. That login must
-    /// not wait for an unrelated server that may be down.
+    /// Checks the tokens that need an upstream server. Does nothing if a local token has already matched, so that the
+    /// login does not wait for a server that may be down.
     ///
     /// The first match wins, local or upstream, so it does not matter which other servers have responded by then.
     pub(super) fn check_upstream_tokens(&mut self, cx: &mut Context<'_>) -> Result<(), Stop> {

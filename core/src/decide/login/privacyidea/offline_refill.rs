@@ -76,8 +76,8 @@ pub struct Refill {
 }
 
 impl Request for Refill {
-    /// `None` if the client may no longer use the token, which makes it discard a passkey. Transient failures are
-    /// returned as errors instead.
+    /// `None` if the client may no longer use the token. The client then discards its copy of a passkey, so transient
+    /// failures are returned as errors instead.
     type Reply = Option<OfflineCredentials>;
 
     fn queue_key(&self) -> Option<String> {
@@ -134,7 +134,7 @@ fn passkey_credentials(token: &TokenV1) -> OfflineCredentials {
     OfflineCredentials { refill_token: SecretText::new(hash), ..OfflineCredentials::default() }
 }
 
-/// Hashes a refill token so that a new owner, a new PIN or an online login invalidates it.
+/// Hashes a refill token together with the token's state, so that a new owner, new PIN or online login invalidates it.
 fn refill_hash(token: &TokenV1, counter: u64, refill_token: &str) -> String {
     let pin: &[u8] = match &token.pin {
         Pin::Unset => &[],
@@ -202,7 +202,7 @@ fn codes(
         (cx.view.configuration(), UsageV1 { next_counter: from, ..UsageV1::default() });
     let attempt = Attempt::standalone((serial, token, &usage), "", &cx.facts, &configuration.settings);
     let Ok(UpcomingOtps::Counters(codes)) = token.token_type.rules().upcoming_otps(&attempt, count) else {
-        return Err(Refusal::Other(format!("failed to compute the codes of token {serial}")).into());
+        return Err(Refusal::Other(format!("failed to compute the codes for token {serial}")).into());
     };
     Ok(codes)
 }

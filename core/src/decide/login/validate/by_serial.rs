@@ -7,8 +7,8 @@ use crate::record::{IndexKey, OwnerHead};
 use crate::user::{Owner, Serial};
 use crate::wildcard::matches_pattern;
 
-/// Maximum number of tokens to scan for a wildcard before rejecting the request. It is unauthenticated and could
-/// otherwise tie up the node.
+/// Maximum number of tokens to scan for a wildcard serial before rejecting the request. Without a limit, an
+/// unauthenticated request could tie up the node.
 const WILDCARD_SCAN_MAX: usize = 50_000;
 
 /// Returns the tokens that match a serial. A wildcard matches nothing unless all matches have the same owner; otherwise

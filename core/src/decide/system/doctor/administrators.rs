@@ -1,4 +1,4 @@
-//! Checks that every administrator needs a second factor and has one.
+//! Checks that MFA is required for every administrator, and that each of them has a token.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

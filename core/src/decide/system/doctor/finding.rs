@@ -18,9 +18,7 @@ pub enum Severity {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
-    /// The `PassOnUserNotFound` setting is enabled.
     PassOnUserNotFound,
-    /// The `PassOnUserNoToken` setting is enabled.
     PassOnUserNoToken,
     Policy {
         name: PolicyName,

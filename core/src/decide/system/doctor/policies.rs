@@ -145,7 +145,7 @@ fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
         && (applies_at_all_times(mfa_login) || mfa_login.fields.time == policy.fields.time)
 }
 
-/// Returns true if the action, in a policy that names a realm, also applies to users whose token is in another realm.
+/// Returns true if the action also applies to users with a token in another realm, provided the policy names a realm.
 const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
     match risk {
         PolicyRisk::Passthru { .. }

@@ -77,7 +77,7 @@ impl Request for ExplainPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<PolicyExplanation>, Stop> {
         let name = non_empty(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
         let action = non_empty(self.action.as_deref()).ok_or(Refusal::MissingParameter("action"))?;
-        let scope = Scope::find(name).ok_or_else(|| Refusal::Other(format!("there is no scope '{name}'")))?;
+        let scope = Scope::find(name).ok_or_else(|| Refusal::Other(format!("unknown scope '{name}'")))?;
         let address = parse_client(self.client.as_deref().unwrap_or_default().trim())?;
         if let Some(file) = non_empty(self.draft.as_deref()) {
             require(cx, &WRITE)?;

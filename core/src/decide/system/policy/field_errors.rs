@@ -29,7 +29,7 @@ pub struct PolicyFieldError {
 
 /// Normalizes a policy as far as possible and returns it with its validation errors.
 ///
-/// An unknown realm is an error only if the realm field was changed, since the realm may have been deleted later.
+/// An unknown realm is an error only if the realm field was edited, since existing policies may name deleted realms.
 pub(super) fn validate_policy(
     configuration: &Configuration,
     name: &PolicyName,
@@ -75,7 +75,7 @@ pub(super) fn validate_policy(
 
 fn validate_actions(policy: &Policy, strict: bool, report: &mut impl FnMut(PolicyField, String)) {
     let Some(scope) = policy.scope else {
-        report(PolicyField::Scope, format!("there is no scope '{}'", policy.fields.scope));
+        report(PolicyField::Scope, format!("unknown scope '{}'", policy.fields.scope));
         return;
     };
     let Ok(items) = policy.items() else { return };
@@ -104,7 +104,7 @@ fn validate_realms(
     for entry in policy.realm().raw_entries().filter(|entry| !is_ignored && *entry != "*") {
         let name = entry.trim_start_matches(['-', '!']);
         if name != crate::policy::NO_REALM && !configuration.realms.contains_key(&RealmName::from(name)) {
-            report(PolicyField::Realm, format!("there is no realm '{name}'"));
+            report(PolicyField::Realm, format!("unknown realm '{name}'"));
         }
     }
 }

@@ -290,7 +290,6 @@ fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
     }
 }
 
-/// Returns true if a policy also affects users without a token.
 fn affects_tokenless_users(policy: &Policy) -> bool {
     let without_token = [
         login::PASSTHRU.name,

@@ -191,7 +191,7 @@ impl Request for CheckPolicy {
         let action = required(&self.action, "action")?;
         let address = parse_client(required(&self.client, "client")?.trim())?;
         let scope =
-            Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("there is no scope '{scope}'")))?;
+            Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("unknown scope '{scope}'")))?;
         let configuration = cx.view.configuration();
         cx.audit.success = true;
         let is_permission_scope = matches!(scope, Scope::Admin | Scope::System);
@@ -262,7 +262,6 @@ pub(super) fn identity<'a>(
 }
 
 impl Request for GetPolicyDef {
-    /// The scopes with their actions.
     type Reply = Vec<(Scope, Vec<&'static Definition>)>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
@@ -270,7 +269,7 @@ impl Request for GetPolicyDef {
         let scopes: Vec<Scope> = match non_empty(self.scope.as_deref()) {
             None => Scope::ALL.into_iter().filter(|scope| definitions(*scope).next().is_some()).collect(),
             Some(name) => {
-                vec![Scope::find(name).ok_or_else(|| Refusal::Other(format!("there is no scope '{name}'")))?]
+                vec![Scope::find(name).ok_or_else(|| Refusal::Other(format!("unknown scope '{name}'")))?]
             }
         };
         cx.audit.success = true;

@@ -15,7 +15,7 @@ use crate::sealed_fields::provider_context;
 use crate::secret::SecretText;
 
 const TEST_OTP: &str = "123456";
-const TEST_TEXT: &str = "Test of the message provider: <otp>";
+const TEST_TEXT: &str = "Message provider test: <otp>";
 
 #[derive(Clone, Debug, Default)]
 pub struct TestProvider {
@@ -45,7 +45,7 @@ impl Request for TestProvider {
         }
         let configuration = cx.view.configuration();
         let Some(definition) = configuration.providers.get(&(channel, name.clone())).cloned() else {
-            return Err(Refusal::Other(format!("there is no {} provider {name}", channel.name())).into());
+            return Err(Refusal::Other(format!("{} provider {name} does not exist", channel.name())).into());
         };
         test(cx, channel, ProviderRef { name, definition }, self.to.as_deref())
     }

@@ -155,7 +155,6 @@ mod tests {
         state.run(&GetProvider(provider_params(channel))).unwrap().remove("imported_default")
     }
 
-    /// The provider is shown if a configuration exists.
     #[test]
     fn legacy_config_creates_imported_default() {
         for (channel, key, class) in

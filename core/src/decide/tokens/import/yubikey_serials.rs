@@ -1,7 +1,7 @@
 //! Chooses the serial of an imported token.
 //!
-//! A Yubikey serial contains only the first four bytes of the public ID, which are the same for keys programmed in
-//! sequence. The first such key and existing tokens keep the short serial. The others get one with the full ID.
+//! A Yubikey serial contains only the first four bytes of the public ID, so keys programmed in sequence would collide.
+//! Existing tokens and the first such key keep the short serial. The remaining keys get a serial with the full ID.
 
 use super::has_seed;
 use crate::algo::yubikey::decode_modhex;

@@ -18,8 +18,8 @@ const PRECONDITIONS_MAX: usize = 4000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LinkScope {
-    /// Links created in a user session, possibly by an attacker. Helpdesk links are kept, as one may replace the lost
-    /// token.
+    /// Only links created in a user session, since an attacker may have made them. Helpdesk links are kept, because the
+    /// user may need one to replace the lost token.
     UserCreated,
     /// All links, including those created by the helpdesk.
     All,
@@ -81,8 +81,8 @@ fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(K
 /// Removes the pending tokens that the user started. An attacker may know their seeds, and enabling all of the user's
 /// tokens would activate them.
 ///
-/// The token list is not recorded: a session that starts an enrollment concurrently changes its own record, which is
-/// already a precondition.
+/// The token list need not be a precondition. Starting an enrollment also changes the session record, so a concurrent
+/// enrollment already causes a conflict.
 fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
     let is_own = |token: &TokenV1| is_pending(token) && !EnrollmentOrigin::Administrator.is_origin_of(token);
     let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfOwner(owner.clone()));

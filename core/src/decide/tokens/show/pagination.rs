@@ -67,7 +67,7 @@ impl ShowTokens {
         let number = parse_positive(number).unwrap_or(1);
         let pages = tokens.div_ceil(size);
         if number > pages.max(1) && !self.allow_past_end {
-            let problem = format!("there is no page {number}, the list has {pages} pages");
+            let problem = format!("page {number} is out of range; the last page is {pages}");
             return Err(Refusal::invalid("page", problem));
         }
         Ok(Page { number, size, pages, tokens })

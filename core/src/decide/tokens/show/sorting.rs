@@ -58,7 +58,7 @@ impl SortBy {
         })
     }
 
-    /// Returns a token's numeric sort key and a string for breaking ties. For strings, the key is their prefix.
+    /// Returns a token's numeric sort key and a string for breaking ties. For strings, the key encodes a prefix.
     ///
     /// `sort_page` fills in keys that depend on other tokens or on resolvers.
     pub(super) fn sort_key<'a>(

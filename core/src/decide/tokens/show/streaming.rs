@@ -70,10 +70,10 @@ impl Request for StreamTokens {
     }
 }
 
-/// Looks up the owners on a page, except those in a large passwd file.
+/// Looks up the names of all token owners on the page before streaming starts.
 ///
-/// Passwd files are in memory, so their owners can be looked up cheaply per batch. An LDAP or SQL resolver would get
-/// half a million queries.
+/// Doing this per batch could send half a million queries to an LDAP or SQL server. Passwd resolvers with many owners
+/// are skipped here: their data is in memory, so per-batch lookups are cheap.
 fn look_up_owner_names(
     cx: &mut Context<'_>,
     page: &Arc<SerialPage>,

@@ -134,8 +134,8 @@ impl ResolverField {
         Ok(Some(Parameter::Secret(sealed)))
     }
 
-    /// Clears the secrets if the change affects where or how they are sent, so that only a caller who knows them can
-    /// redirect them.
+    /// Clears the stored secrets if the server or TLS settings have changed. Otherwise an administrator who does not
+    /// know a password could obtain it by pointing the resolver at their own server.
     fn clear_secrets(&self, before: &ResolverV1, after: &mut ResolverV1) {
         let is_redirected = before.parameters.contains_key(&self.parameter)
             && destination_parameters(self.kind).contains(&&*self.parameter);

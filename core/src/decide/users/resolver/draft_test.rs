@@ -14,7 +14,7 @@ use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
-/// The resolver name for drafts. No stored resolver can have such a short name, so their connections are unaffected.
+/// The resolver name for drafts. It is too short to be a valid name, so drafts never affect stored resolvers.
 const NAME: &str = "new";
 const SAMPLE_SIZE: usize = 5;
 const SERVER_PARAMETERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];

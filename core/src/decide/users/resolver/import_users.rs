@@ -90,13 +90,13 @@ fn find_mangled_id(stored: &[ManagedUser], differences: &UserDiff) -> Option<Str
         stored.iter().map(|user| (user.username.as_str(), user.userid.as_str())).collect();
     differences.created.iter().find_map(|(id, login)| {
         if is_formatted_number(id) {
-            return Some(format!("the userid of {login}, {id}, was formatted by a spreadsheet: {FIX_HINT}"));
+            return Some(format!("{login}'s userid ({id}) was reformatted by a spreadsheet; {FIX_HINT}"));
         }
         let before = before.get(login.as_str())?;
         let lost_leading_zeros = before.starts_with('0') && before.trim_start_matches('0') == id;
         let has_separators = id.contains('.') && id.replace('.', "") == *before;
         (lost_leading_zeros || has_separators).then(|| {
-            format!("the userid of {login} was {before}, but a spreadsheet changed it to {id}: {FIX_HINT}")
+            format!("a spreadsheet changed {login}'s userid from {before} to {id}; {FIX_HINT}")
         })
     })
 }

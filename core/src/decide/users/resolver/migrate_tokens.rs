@@ -158,6 +158,6 @@ fn find_resolver(
             Err(Refusal::Other("local administrators cannot be migrated".to_owned()).into())
         }
         Some(found) => Ok(found),
-        None => Err(Refusal::Other(format!("there is no resolver {name}")).into()),
+        None => Err(Refusal::Other(format!("resolver {name} not found")).into()),
     }
 }

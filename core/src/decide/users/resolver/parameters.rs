@@ -39,8 +39,8 @@ pub(super) const fn destination_parameters(kind: ResolverKind) -> &'static [&'st
 const TLS_PARAMETERS: [&str; 5] =
     ["EnforceTLS", "only_trusted_certs", "CACERTIFICATE", "conParams", "Connect"];
 
-/// Returns true if the values from `new` change the effective TLS settings. Older definitions omit defaults, clients
-/// spell booleans differently, and browsers rewrite line endings; none of these is a change.
+/// Returns true if the values from `new` change the effective TLS settings. Ignores differences caused by omitted
+/// defaults (older definitions), boolean spellings (clients) and line endings (browsers).
 pub(super) fn changes_tls<'a>(old: &ResolverV1, new: impl Fn(&str) -> &'a str) -> bool {
     fields(old.kind).iter().filter(|field| TLS_PARAMETERS.contains(&field.key)).any(|field| {
         let (old, new) = (plain_text(old, field.key).trim(), new(field.key).trim());
@@ -84,7 +84,7 @@ pub(super) struct ParameterReader<'a> {
 }
 
 impl ParameterReader<'_> {
-    /// Returns all declared parameters, including those left at their default. Others are ignored.
+    /// Reads every parameter that this resolver type supports, filling in defaults. Unknown parameters are ignored.
     pub(super) fn read(&self, random: &mut Random) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
         let mut parameters = BTreeMap::new();
         for &Field { key: name, value_type, presence, .. } in fields(self.kind) {

@@ -92,7 +92,7 @@ impl SetResolver {
     pub(super) fn parse_kind(&self) -> Result<ResolverKind, Refusal> {
         let requested = required(self.kind.as_deref(), "type")?;
         let known = KINDS.iter().find(|known| known.1 == requested).map(|known| known.0);
-        known.ok_or_else(|| Refusal::Other(format!("there is no resolver type '{requested}'")))
+        known.ok_or_else(|| Refusal::Other(format!("unknown resolver type '{requested}'")))
     }
 
     /// Returns the definition to replace, with its name, or `None` when creating.
@@ -114,10 +114,10 @@ impl SetResolver {
         }
         let Some(previous) = previous else { return Ok(None) };
         let Some(old) = configuration.resolvers.get(&previous) else {
-            return Err(Refusal::Other(format!("there is no resolver {previous} to change")));
+            return Err(Refusal::Other(format!("resolver {previous} not found")));
         };
         if old.kind != kind {
-            return Err(Refusal::Other(format!("the type of the resolver {previous} cannot be changed")));
+            return Err(Refusal::Other(format!("cannot change the type of resolver {previous}")));
         }
         Ok(Some((previous, old.clone())))
     }

@@ -74,7 +74,7 @@ fn definitions_that_cannot_be_used_are_not_stored() {
         (set("a b c d", "", "/f"), "at least 4"),
         (set("a.b.c.d", "", "/f"), "at least 4"),
         (SetResolver { kind: None, ..base() }, "Missing parameter: 'type'"),
-        (of_type("httpresolver"), "no resolver type 'httpresolver'"),
+        (of_type("httpresolver"), "unknown resolver type 'httpresolver'"),
         (of_type("ldapresolver"), "Missing parameter: 'LDAPURI'"),
         (of_type("sqlresolver"), "Missing parameter: 'Password'"),
         (SetResolver { readonly: Some("maybe".into()), ..base() }, "boolean"),
@@ -82,7 +82,7 @@ fn definitions_that_cannot_be_used_are_not_stored() {
         (set("pwres", "", ""), "Missing parameter: 'fileName'"),
         (set("staff", "", "/f"), "exists already"),
         (set("guests", "staff", "/f"), "exists already"),
-        (set("pwres", "missing", "/f"), "no resolver missing"),
+        (set("pwres", "missing", "/f"), "resolver missing not found"),
         (set("LinOTP_local_admins", "LinOTP_local_admins", "/f"), "cannot be changed"),
         (set("mine", "LinOTP_local_admins", "/f"), "cannot be changed"),
         (set("LinOTP_local_admins", "", "/f"), "cannot be changed"),
@@ -202,10 +202,10 @@ fn an_import_refuses_ids_that_a_spreadsheet_has_changed() {
         ImportUsers { resolver: "imported".into(), users: vec![hans].into(), dry_run: false }
     };
     for (before, after, problem) in [
-        ("0042", "42", "the userid of hans was 0042, but a spreadsheet changed it to 42"),
-        ("1001", "1,001", "the userid of hans, 1,001, was formatted by a spreadsheet"),
-        ("1001", "1.001", "the userid of hans was 1001, but a spreadsheet changed it to 1.001"),
-        ("1001", "1001.0", "the userid of hans, 1001.0, was formatted by a spreadsheet"),
+        ("0042", "42", "a spreadsheet changed hans's userid from 0042 to 42"),
+        ("1001", "1,001", "hans's userid (1,001) was reformatted by a spreadsheet"),
+        ("1001", "1.001", "a spreadsheet changed hans's userid from 1001 to 1.001"),
+        ("1001", "1001.0", "hans's userid (1001.0) was reformatted by a spreadsheet"),
     ] {
         let mut state = TestState::with_users();
         state.run(&import(before)).unwrap();

@@ -47,7 +47,7 @@ pub fn normalize(text: &str) -> Result<String, InvalidTime> {
     Ok(if changed { windows.join("; ") } else { text.to_owned() })
 }
 
-/// Returns a warning if part of a column stored by an older version can never match.
+/// Returns a warning if part of a stored time column can never match. Older versions accepted such columns.
 #[must_use]
 pub fn never_matches_warning(stored: &str) -> Option<String> {
     match normalize(stored) {

@@ -1,10 +1,10 @@
-//! A randomized model test of hans and a thief, with generated configurations and requests at all entry points.
+//! A randomized model test in which hans and a thief send requests to all entry points under random configurations.
 //!
 //! The thief has the password and PIN, and may also own an account named hans in the realm `partners`. The model tracks
 //! only which policies name which realm, and what hans has confirmed. It checks that:
 //!
 //! * The thief gets no login, session, seed or token, except in an explicitly named realm where hans has no token.
-//! * Hans never has more successes than confirmations.
+//! * The number of successful logins by hans never exceeds the number of confirmations.
 //!
 //! Set `TESSERA_MODEL_WORLDS` to change the number of configurations, and `TESSERA_MODEL_SEED` to get different ones.
 
@@ -39,7 +39,7 @@ fn password_alone_never_grants_access() {
         }
         reached.append(&mut world.success_kinds);
     }
-    // A model in which everything is refused would prove nothing.
+    // Guard against a vacuous pass in which every request is rejected.
     let expected = [
         "the other hans logs in to the partners realm",
         "the owner signs in at Admin",

@@ -4,7 +4,7 @@ use super::*;
 use crate::policies::site::{O, answer, pin_and_otp};
 
 impl Site {
-    /// Logs in once, replays the credential twenty times, and expects no failure on any token.
+    /// Logs in once, replays the credential 20 times, and asserts that no token records a failure.
     #[track_caller]
     fn reconnect(&mut self, pass: &str, serials: &[&str]) {
         self.check("hans", pass, true);

@@ -84,7 +84,7 @@ impl StateComparison {
                 let minutes = interval.as_secs().div_ceil(60);
                 html! {
                     (match minutes {
-                        0 | 1 => language.say("yes, compared every minute", "ja, jede Minute verglichen").to_owned(),
+                        0 | 1 => language.say("yes, compared every minute", "ja, minütlich geprüft").to_owned(),
                         _ => say!(language, "yes, compared every {minutes} minutes", "ja, alle {minutes} Minuten verglichen"),
                     })
                 }

@@ -15,7 +15,7 @@ use crate::admin::cluster::view::QuorumStatus;
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
 
-/// A node is shown as in sync if it lags by fewer log entries than this. Some lag is normal under load.
+/// A node is shown as in sync if it is fewer than this many log entries behind. Some lag is normal under load.
 const SYNC_LAG_THRESHOLD: u64 = 100;
 
 pub(crate) struct ClusterView {

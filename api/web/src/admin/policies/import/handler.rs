@@ -19,7 +19,6 @@ use crate::admin::policies::handler::{PolicySearch, page_with_flash};
 use crate::admin::policies::{self, convert};
 use crate::layout::Section;
 
-/// `ANY /manage/policies/import`.
 pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
     ctx.require(policies::handler::WRITE)?;
@@ -93,7 +92,7 @@ async fn preview(
     })
 }
 
-/// Imports the file and returns the number of policies changed. Fails if no administrator could then edit policies.
+/// Imports the file and returns the number of changed policies. Fails if it would lock everyone out of policy editing.
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true };
     let preview = call.run_as("system/importPolicy", request.clone()).await?;

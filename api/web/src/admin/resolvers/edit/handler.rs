@@ -182,7 +182,7 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
         ),
         remaining => say!(
             ctx.language,
-            "{count} of {total} tokens moved to {to}. For the remaining {remaining}, the owner was not found there.",
+            "{count} of {total} tokens moved to {to}. No matching user was found for the remaining {remaining}.",
             "{count} von {total} Token nach {to} verschoben. Bei {remaining} wurde der Besitzer dort nicht gefunden."
         ),
     };

@@ -84,7 +84,7 @@ impl ResolverForm<'_> {
         Form { action: self.address, csrf: self.csrf }.wrap("question store", &content)
     }
 
-    /// Renders the test result and the buttons. The script replaces only this part, which preserves a typed password.
+    /// Renders the test result and buttons. The script replaces only this part, so a typed password is not lost.
     fn footer(&self, language: Language) -> Markup {
         // An invalid name does not mean that the connection settings are wrong.
         let assume_valid = self.is_stored || self.placement.problem.is_some();

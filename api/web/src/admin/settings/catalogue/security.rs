@@ -16,7 +16,7 @@ pub(crate) const SECURITY: Group = Group {
                 "/userservice verlangt für Änderungen einen zweiten Faktor",
             ],
             [
-                "Off: a password alone is enough to replace a token.",
+                "If off, a password alone is enough to replace a token.",
                 "Aus: Zum Ersetzen eines Tokens genügt das Passwort.",
             ],
         ),
@@ -26,8 +26,8 @@ pub(crate) const SECURITY: Group = Group {
             "False",
             ["Restrict passkeys to configured origins", "Passkeys auf festgelegte Origins beschränken"],
             [
-                "Off: a passkey works on any subdomain of its domain.",
-                "Aus: Ein Passkey gilt für jede Subdomain seiner Domain.",
+                "If off, a passkey works on any subdomain of its domain.",
+                "Andernfalls gilt ein Passkey für jede Subdomain seiner Domain.",
             ],
         ),
         setting(
@@ -36,8 +36,8 @@ pub(crate) const SECURITY: Group = Group {
             "False",
             ["Administrators use their token PIN", "Administratoren benutzen die PIN ihres Tokens"],
             [
-                "Off: an otppin policy for all realms applies to them too.",
-                "Aus: Eine otppin-Richtlinie für alle Realms gilt auch für sie.",
+                "If off, an otppin policy for all realms applies to them too.",
+                "Andernfalls gilt eine Realm-übergreifende otppin-Richtlinie auch für sie.",
             ],
         ),
         setting(

@@ -15,7 +15,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 SettingType::Switch,
                 "True",
                 ["PIN before code", "PIN vor dem Code"],
-                ["Off: the PIN is entered after the code.", "Aus: Die PIN wird nach dem Code eingegeben."],
+                ["If off, the PIN is entered after the code.", "Sonst wird die PIN nach dem Code eingegeben."],
             ),
             setting(
                 "splitAtSign",
@@ -23,8 +23,8 @@ pub(crate) const GROUPS: [Group; 14] = [
                 "True",
                 ["Split usernames at @", "Benutzernamen am @ trennen"],
                 [
-                    "Treats alice@office as the user alice in the realm office. Other usernames use the default realm.",
-                    "alice@office ist dann alice im Realm office. Andere gehören zum Standard-Realm.",
+                    "Treats alice@office as user “alice” in realm “office”. Other usernames use the default realm.",
+                    "alice@office steht für „alice“ im Realm „office“. Für andere Namen gilt der Standard-Realm.",
                 ],
             ),
             setting(
@@ -33,7 +33,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 "False",
                 ["Resync tokens automatically", "Token automatisch synchronisieren"],
                 [
-                    "Two consecutive codes resync a token that is too far ahead, and log the user in.",
+                    "If a token is too far ahead, entering two consecutive codes resyncs it and logs the user in.",
                     "Zwei aufeinanderfolgende Codes synchronisieren ein Token, das zu weit voraus ist, und melden \
                      den Benutzer an.",
                 ],
@@ -43,7 +43,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 POSITIVE,
                 "300",
                 ["Automatic resync timeout (seconds)", "Timeout für das Synchronisieren (Sekunden)"],
-                ["Maximum time between the two codes.", "Höchstabstand zwischen den beiden Codes."],
+                ["Maximum time between the two codes.", "Maximale Zeit zwischen den beiden Codes."],
             ),
             setting(
                 "token.last_access",
@@ -291,7 +291,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 "3",
                 ["Failed attempts per OCRA2 challenge", "Fehlversuche je OCRA2-Challenge"],
                 [
-                    "Beyond this limit, a new challenge is required.",
+                    "Once this limit is exceeded, a new challenge is required.",
                     "Bei mehr Fehlversuchen ist eine neue Challenge nötig.",
                 ],
             ),
@@ -345,7 +345,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 ["SMS resend delay (seconds)", "Sekunden bis zur nächsten SMS"],
                 [
                     "Users who retry sooner are told that a code has already been sent.",
-                    "Wer es früher erneut versucht, erfährt, dass bereits ein Code gesendet wurde.",
+                    "Bis dahin erhalten Benutzer den Hinweis, dass bereits ein Code gesendet wurde.",
                 ],
             ),
             setting(
@@ -438,9 +438,9 @@ pub(crate) const GROUPS: [Group; 14] = [
                 "",
                 ["Hosts that may override the client IP", "Hosts, die die Client-IP setzen dürfen"],
                 [
-                    "Comma-separated IP addresses of hosts, such as RADIUS servers, that may send the client \
+                    "Comma-separated IP addresses of hosts, such as RADIUS servers, that may send the “client” \
                      parameter.",
-                    "IP-Adressen, etwa von RADIUS-Servern, die den Parameter client senden dürfen, durch Kommas \
+                    "IP-Adressen, etwa von RADIUS-Servern, die den Parameter „client“ senden dürfen, durch Kommas \
                      getrennt.",
                 ],
             ),
@@ -459,7 +459,7 @@ pub(crate) const GROUPS: [Group; 14] = [
             "UTC",
             ["Time zone", "Zeitzone"],
             [
-                "Used for these pages and for times in policies. With daylight saving time: \
+                "Used for these pages and for times in policies. Example with daylight saving time: \
                  CET-1CEST,M3.5.0,M10.5.0/3.",
                 "Gilt für diese Seiten und für Zeiten in Richtlinien. Mit Sommerzeit: CET-1CEST,M3.5.0,M10.5.0/3.",
             ],
@@ -569,7 +569,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 ["Allow retrieving future codes", "Abruf künftiger Codes erlauben"],
                 [
                     "For printed lists. Administrators also need permission from a policy.",
-                    "Für gedruckte Listen. Administratoren brauchen dazu auch eine Richtlinie.",
+                    "Für gedruckte Listen. Administratoren brauchen zudem eine Berechtigung per Richtlinie.",
                 ],
             ),
             setting(
@@ -627,7 +627,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 SettingType::Duration,
                 "2",
                 ["Promote new nodes to voters after", "Stimmrecht für neue Knoten nach"],
-                ["How long a node must stay in sync first.", "So lange muss ein Knoten zuvor synchron sein."],
+                ["How long a node must be in sync first.", "So lange muss ein Knoten zuvor synchron sein."],
             ),
             setting(
                 "autopilot.remove_dead_after",

@@ -21,7 +21,7 @@ use crate::layout::Section;
 
 /// Number of concurrent changes. The cluster batches them into one log entry.
 const CONCURRENCY: usize = 32;
-/// Maximum number of tokens per bulk action. CLI wildcards have no such limit.
+/// Maximum number of tokens per bulk action. The limit does not apply to wildcards on the command line.
 const MAX_TOKENS: u64 = 10_000;
 const PAGE_SIZE: u64 = 1000;
 

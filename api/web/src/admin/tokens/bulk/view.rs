@@ -30,7 +30,7 @@ impl Deletion<'_> {
         let content = html! {
             p {
                 (language.say("These tokens will stop working. This cannot be undone.",
-                    "Damit kann sich niemand mehr anmelden. Das lässt sich nicht rückgängig machen."))
+                    "Diese Token funktionieren danach nicht mehr. Das lässt sich nicht rückgängig machen."))
             }
             p.soft.code {
                 (self.serials.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", "))
@@ -53,7 +53,7 @@ impl Deletion<'_> {
         html! {
             div.work.person {
                 h1 { (say!(language, "Delete {number} tokens?", "{number} Token löschen?")) }
-                (Form { action: "/manage/tokens", csrf: self.csrf }.wrap("card door enroll", &content))
+                (Form { action: "/manage/tokens", csrf: self.csrf }.wrap("card form-card enroll", &content))
             }
         }
     }

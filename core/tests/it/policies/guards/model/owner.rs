@@ -91,7 +91,7 @@ impl Owner {
                     let check =
                         Check { pass: Some(input.as_str().into()), transaction_id, ..Check::clone(first) };
                     let verdict = world.site.log_in_at(*entry, check);
-                    // A `setrealm` policy may have moved the login to a realm that waives the token.
+                    // A `setrealm` policy may have redirected the login to a realm that does not require a token.
                     let used_token = !world.waived.contains(&&*world.site.state.last_audit().realm);
                     self.count(world, verdict.accepted && used_token, *entry);
                 }

@@ -1,4 +1,4 @@
-//! The thief, who tries every transaction, session and seed obtained so far at every entry point.
+//! Simulates an attacker who collects transaction IDs, sessions and seeds, and tries them at every entry point.
 
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 
@@ -29,7 +29,7 @@ impl Thief {
         }
     }
 
-    /// Returns a random input from what the thief knows.
+    /// Picks a random credential from those known to the thief.
     fn guess(&self, world: &mut World) -> String {
         match self.seeds.last().filter(|_| world.below(2) == 0) {
             Some(seed) => format!("{}{}", world.pick(&["", PASSWORD]), world.site.code(seed)),

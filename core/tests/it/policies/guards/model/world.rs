@@ -20,7 +20,7 @@ pub(super) struct World {
     /// The PIN or password that precedes an OTP.
     pub(super) secret: &'static str,
     pub(super) has_mfa_login: bool,
-    /// Other realms in which a policy explicitly waives the token, or auto-enrolls one.
+    /// Other realms in which a policy explicitly allows logins without a token, or auto-enrolls one.
     pub(super) waived: Vec<&'static str>,
     pub(super) auto_enrolling: Vec<&'static str>,
     /// The kinds of success that have occurred.
