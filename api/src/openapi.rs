@@ -28,7 +28,7 @@ pub(crate) type Document = std::sync::OnceLock<Value>;
 pub(crate) fn document(routes: &[RouteSpec]) -> Value {
     let mut generator = SchemaSettings::draft2020_12()
         .for_serialize()
-        .with(|own| own.inline_subschemas = true)
+        .with(|settings| settings.inline_subschemas = true)
         .into_generator();
     let mut paths = Map::new();
     for route in routes {
@@ -85,9 +85,13 @@ fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -
         "parameters": parameters(route, method),
         "responses": responses(route, generator),
     });
-    let needed = route.access.permission().map(|right| format!("Requires the `{right}` permission."));
-    let description: Vec<&str> =
-        [route.doc.notes].into_iter().filter(|notes| !notes.is_empty()).chain(needed.as_deref()).collect();
+    let permission_note =
+        route.access.permission().map(|right| format!("Requires the `{right}` permission."));
+    let description: Vec<&str> = [route.doc.notes]
+        .into_iter()
+        .filter(|notes| !notes.is_empty())
+        .chain(permission_note.as_deref())
+        .collect();
     if !description.is_empty() {
         insert(&mut operation, "description", json!(description.join(" ")));
     }
@@ -169,35 +173,35 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     add(503, json!({ "description": "The cluster or this node is unavailable. The body is empty." }));
     let content = content(route, generator);
     add(200, json!({ "description": "The result or an error.", "content": content }));
-    let failed = json!({ "application/json": { "schema": { "$ref": FAILURE_SCHEMA_REF } } });
+    let error_content = json!({ "application/json": { "schema": { "$ref": FAILURE_SCHEMA_REF } } });
     if route.access.needs_session() {
-        add(401, json!({ "description": "There is no valid session.", "content": failed }));
+        add(401, json!({ "description": "There is no valid session.", "content": error_content }));
     }
     if route.access.is_administrative() {
         add(
             403,
-            json!({ "description": "The API key lacks the scope, or (`/api/v2`) a permission is missing.", "content": failed }),
+            json!({ "description": "The API key lacks the scope, or (`/api/v2`) a permission is missing.", "content": error_content }),
         );
     }
-    let may_change_without_credential =
+    let allows_anonymous_writes =
         matches!(route.access, Access::Open | Access::User) && route.methods != Methods::Get;
-    if rate_limit::allows_guessing(route.path) || may_change_without_credential {
+    if rate_limit::is_brute_force_target(route.path) || allows_anonymous_writes {
         add(429, page("Rate limit exceeded. `Retry-After` gives the number of seconds to wait."));
     }
     if route.doc.idempotent {
         add(422, page("The Idempotency-Key was already used for a different request."));
     }
     for (status, description) in route.doc.statuses {
-        let redirects = (300..400).contains(status);
+        let is_redirect = (300..400).contains(status);
         let response = json!({ "description": description, "content": content });
-        add(*status, if redirects { json!({ "description": description }) } else { response });
+        add(*status, if is_redirect { json!({ "description": description }) } else { response });
     }
     responses
 }
 
 /// Returns the reply schemas by media type.
 fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Value> {
-    let mut json_forms = Vec::new();
+    let mut json_schemas = Vec::new();
     let mut content = Map::new();
     for form in route.doc.replies {
         match form {
@@ -208,17 +212,17 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
             Content::BareAs(media, schema) => {
                 content.insert((*media).to_owned(), json!({ "schema": schema(generator) }));
             }
-            Content::Bare(schema) => json_forms.push(json!(schema(generator))),
-            Content::Failure => json_forms.push(json!({ "$ref": FAILURE_SCHEMA_REF })),
+            Content::Bare(schema) => json_schemas.push(json!(schema(generator))),
+            Content::Failure => json_schemas.push(json!({ "$ref": FAILURE_SCHEMA_REF })),
             Content::Envelope { value, detail } => {
                 let value = value(generator);
                 let result = object(&json!({ "status": { "const": true }, "value": value }), &[]);
                 let detail = detail.map(|detail| json!(detail(generator)));
-                json_forms.push(envelope(&result, detail));
+                json_schemas.push(envelope(&result, detail));
             }
             Content::FalseStatus => {
                 let result = json!({ "status": { "const": false }, "value": { "const": false } });
-                json_forms.push(envelope(&object(&result, &[]), None));
+                json_schemas.push(envelope(&object(&result, &[]), None));
             }
             Content::Streamed(row) => {
                 let rows = json!({ "type": "array", "items": row(generator) });
@@ -226,14 +230,15 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
                 let result =
                     json!({ "status": { "const": true }, "value": rows, "queried": number, "page": number });
                 let detail = json!({ "type": "object" });
-                json_forms.push(envelope(&object(&result, &["page"]), Some(detail)));
+                json_schemas.push(envelope(&object(&result, &["page"]), Some(detail)));
             }
         }
     }
     if route.access.needs_session() {
-        json_forms.push(json!({ "$ref": FAILURE_SCHEMA_REF }));
+        json_schemas.push(json!({ "$ref": FAILURE_SCHEMA_REF }));
     }
-    let schema = if json_forms.len() > 1 { Some(json!({ "anyOf": json_forms })) } else { json_forms.pop() };
+    let schema =
+        if json_schemas.len() > 1 { Some(json!({ "anyOf": json_schemas })) } else { json_schemas.pop() };
     if let Some(schema) = schema {
         content.insert("application/json".to_owned(), json!({ "schema": schema }));
     }

@@ -39,8 +39,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const PASSWORD: &str = "benchmark+only";
 const RESOLVER: &str = "useridresolver.PasswdIdResolver.IdResolver.pwres";
 const USERS: usize = 50_000;
-const BATCH: usize = 1000;
-const REPEATS: usize = 200;
+const BATCH_SIZE: usize = 1000;
+const ITERATIONS: usize = 200;
 
 /// Typical queries from the admin UI and from scripts.
 const QUERIES: [(&str, &str); 6] = [
@@ -116,8 +116,8 @@ async fn populate(dir: &Path, node: &Node, admin: &Admin, tokens: usize) {
     let store = node.store();
     let template = store.view().record(&Key::Token("ZERO".into())).unwrap().record;
     let Record::Token(template) = template else { unreachable!("a token key always holds a token record") };
-    for first in (0..tokens).step_by(BATCH) {
-        let numbers = first..(first + BATCH).min(tokens);
+    for first in (0..tokens).step_by(BATCH_SIZE) {
+        let numbers = first..(first + BATCH_SIZE).min(tokens);
         let writes = numbers.flat_map(|number| records(&template, number)).collect();
         let txn = Txn { now: store.now(), writes, ..Txn::default() };
         assert!(matches!(store.commit(txn).await.unwrap(), Outcome::Committed(_)));
@@ -127,20 +127,20 @@ async fn populate(dir: &Path, node: &Node, admin: &Admin, tokens: usize) {
 /// Builds a token and its usage record. Serials are scrambled so that a page's tokens are not adjacent in
 /// storage.
 fn records(template: &TokenV1, number: usize) -> [(Key, Option<Record>); 2] {
-    let scrambled = number.wrapping_mul(7919) % 1_000_003;
-    let serial = Serial::from(format!("OATH{scrambled:08}"));
+    let shuffled_id = number.wrapping_mul(7919) % 1_000_003;
+    let serial = Serial::from(format!("OATH{shuffled_id:08}"));
     let token = TokenV1 {
-        description: format!("{} {scrambled}", ["key ring", "spare", "phone", "Hardware Key"][number % 4])
+        description: format!("{} {shuffled_id}", ["key ring", "spare", "phone", "Hardware Key"][number % 4])
             .into(),
         owner: (!number.is_multiple_of(5)).then(|| Owner {
             resolver: ResolverSpec::from(RESOLVER),
-            user_id: UserId::from((scrambled % USERS).to_string()),
+            user_id: UserId::from((shuffled_id % USERS).to_string()),
         }),
         realms: if number.is_multiple_of(5) { Vec::new() } else { vec![RealmName::from("staff")] },
         active: !number.is_multiple_of(10),
         ..template.clone()
     };
-    let usage = UsageV1 { fail_count: u32::try_from(scrambled % 7).unwrap(), ..UsageV1::default() };
+    let usage = UsageV1 { fail_count: u32::try_from(shuffled_id % 7).unwrap(), ..UsageV1::default() };
     [
         (Key::Token(serial.clone()), Some(Record::Token(Arc::new(token)))),
         (Key::Usage(serial), Some(Record::Usage(Arc::new(usage)))),
@@ -159,12 +159,12 @@ async fn measure(admin: &Admin, name: &str, query: &str) {
     let mut times = Histogram::<u64>::new(3).unwrap();
     let found = admin.show(query).await;
     let cpu = cpu_time();
-    for _ in 0..REPEATS {
+    for _ in 0..ITERATIONS {
         let start = Instant::now();
         admin.show(query).await;
         times.record(u64::try_from(start.elapsed().as_micros()).unwrap()).unwrap();
     }
-    let cpu = (cpu_time() - cpu) / u32::try_from(REPEATS).unwrap();
+    let cpu = (cpu_time() - cpu) / u32::try_from(ITERATIONS).unwrap();
     println!(
         "{name:26} {:>6} of {:>6} tokens, p50 {:>6} us, p99 {:>6} us, max {:>6} us, CPU {:>6} us",
         found["data"].as_array().unwrap().len(),
@@ -187,7 +187,7 @@ fn main() {
         let api = Api { node: node.clone(), settings: ApiSettings::default() };
         let admin = Admin::login(router(api).unwrap()).await;
         populate(dir.path(), node, &admin, tokens).await;
-        println!("{tokens} tokens of {USERS} users, {REPEATS} requests each, sent sequentially");
+        println!("{tokens} tokens of {USERS} users, {ITERATIONS} requests each, sent sequentially");
         for (name, query) in QUERIES {
             measure(&admin, name, query).await;
         }

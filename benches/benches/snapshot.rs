@@ -146,11 +146,11 @@ async fn round(nodes: &[Node], tokens: u64, round: usize) -> (u64, u64) {
     let done = Instant::now();
     let samples = load.end().await;
     let baseline = samples.iter().filter(|(at, time)| *at + *time < requested_at).map(|(_, time)| *time);
-    let during =
+    let during_snapshot =
         samples.iter().filter(|(at, time)| *at < done && *at + *time > requested_at).map(|(_, time)| *time);
     (
         print_latencies("without snapshot", baseline, requested_at - start),
-        print_latencies("during snapshots", during, done - requested_at),
+        print_latencies("during snapshots", during_snapshot, done - requested_at),
     )
 }
 

@@ -90,8 +90,8 @@ impl Cluster {
         let mut members = BTreeMap::new();
         for node_layout in layout.nodes.clone() {
             network.add(node_layout.id, node_layout.advertised, node_layout.listening).await?;
-            let wants_disk = options.small_disk && last == Some(node_layout.id);
-            let disk = if wants_disk { SmallDisk::mount(&node_layout.data_dir) } else { None };
+            let use_small_disk = options.small_disk && last == Some(node_layout.id);
+            let disk = if use_small_disk { SmallDisk::mount(&node_layout.data_dir) } else { None };
             let faults = options.faults.iter().map(|line| (first_word(line), line.clone())).collect();
             let url = format!("http://{}", node_layout.http);
             let (process, frozen) = (None, false);
@@ -155,9 +155,9 @@ impl Cluster {
     }
 
     /// Returns the IDs of the nodes that are running and not frozen.
-    pub fn responsive(&self) -> Vec<u64> {
-        let awake = |node: &Node| node.process.is_some() && !node.frozen;
-        self.nodes.iter().filter(|(_, node)| awake(node)).map(|(id, _)| *id).collect()
+    pub fn responsive_ids(&self) -> Vec<u64> {
+        let is_responsive = |node: &Node| node.process.is_some() && !node.frozen;
+        self.nodes.iter().filter(|(_, node)| is_responsive(node)).map(|(id, _)| *id).collect()
     }
 
     pub fn url(&self, id: u64) -> Result<&str> {
@@ -259,9 +259,9 @@ impl Cluster {
 
     /// Returns the leader with the highest term known to any node, or `None` if no node reports one in time.
     pub async fn current_leader(&self) -> Option<u64> {
-        let awake = self.responsive();
+        let live_ids = self.responsive_ids();
         let queried =
-            self.observers.iter().filter(|client| client.node.is_some_and(|id| awake.contains(&id)));
+            self.observers.iter().filter(|client| client.node.is_some_and(|id| live_ids.contains(&id)));
         let answers = join_all(queried.map(|client| async {
             tokio::time::timeout(STATUS_TIMEOUT, client.client().cluster_status()).await.ok()?.ok()
         }))
@@ -272,12 +272,12 @@ impl Cluster {
     }
 
     /// Waits until [`Cluster::current_leader`] returns a leader.
-    pub async fn wait_leader(&self) -> Result<u64> {
+    pub async fn wait_for_leader(&self) -> Result<u64> {
         wait::until("a leader", || self.current_leader()).await
     }
 
     /// Waits until `count` more logins have been accepted.
-    pub async fn wait_accepted(&self, count: usize) -> Result<()> {
+    pub async fn wait_for_logins(&self, count: usize) -> Result<()> {
         let target = self.history.accepted().saturating_add(count);
         wait::until("logins to be accepted", || async { (self.history.accepted() >= target).then_some(()) })
             .await

@@ -262,15 +262,15 @@ async fn disk_full(
     active_faults: &mut ActiveFaults,
     follower: u64,
 ) -> Result<()> {
-    let real = cluster.small_disk_node().filter(|_| rng.between(0, 2) > 0);
-    let node = real.unwrap_or(follower);
-    active_faults.fill_disk(cluster, node, real.is_some())?;
+    let disk_node = cluster.small_disk_node().filter(|_| rng.between(0, 2) > 0);
+    let node = disk_node.unwrap_or(follower);
+    active_faults.fill_disk(cluster, node, disk_node.is_some())?;
     cluster.exits_within(node, DISK_FULL_EXIT_TIMEOUT).await?;
     Ok(())
 }
 
 async fn rolling_restart(cluster: &mut Cluster) -> Result<()> {
-    for id in cluster.responsive() {
+    for id in cluster.responsive_ids() {
         cluster.terminate(id).await?;
         cluster.restart(&[id]).await?;
     }

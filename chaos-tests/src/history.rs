@@ -213,8 +213,8 @@ impl History {
         self.lock().enrollments.push(enrollment);
     }
 
-    pub fn add_read(&self, reading: TokenRead) {
-        self.lock().reads.push(reading);
+    pub fn add_read(&self, read: TokenRead) {
+        self.lock().reads.push(read);
     }
 
     /// Records whether the cluster currently has a quorum.
@@ -284,9 +284,9 @@ mod tests {
             attempt(1_000, 1_900, 1, SentOtp::Valid(2), Outcome::Rejected),
             attempt(1_100, 2_500, 1, SentOtp::Valid(3), Outcome::Accepted),
         ];
-        let record_of = record(&logins);
-        assert_eq!(record_of.longest_gap(Duration::from_millis(900)), Duration::from_millis(1_500));
-        assert_eq!(record_of.slowest_login(Duration::from_millis(900)), Duration::from_millis(1_400));
+        let history = record(&logins);
+        assert_eq!(history.longest_gap(Duration::from_millis(900)), Duration::from_millis(1_500));
+        assert_eq!(history.slowest_login(Duration::from_millis(900)), Duration::from_millis(1_400));
         assert_eq!(record(&[]).longest_gap(Duration::ZERO), Duration::MAX);
     }
 }

@@ -24,21 +24,21 @@ pub async fn check_all(history: &History, clients: &[TestClient], rng: &mut Seed
     let listing = liveness::check(clients, "final", rng).await?;
     let record = history.record();
     check_history(&record)?;
-    ensure_none("nothing_lost", &nothing_lost::violations(&record, &listing))
+    ensure_holds("nothing_lost", &nothing_lost::violations(&record, &listing))
 }
 
 /// Runs all checks that need only the history.
 pub fn check_history(record: &Record) -> Result<()> {
-    ensure_none("no_replay", &no_replay::violations(record))?;
-    ensure_none("no_false_rejection", &no_false_rejection::violations(record))?;
-    ensure_none("answered", &answered::violations(record))?;
-    ensure_none("monotonic_counters", &monotonic_counters::violations(record))?;
-    ensure_none("recovers", &recovers::violations(record))?;
-    ensure_none("linearizable", &linearizable::check(record).violations)
+    ensure_holds("no_replay", &no_replay::violations(record))?;
+    ensure_holds("no_false_rejection", &no_false_rejection::violations(record))?;
+    ensure_holds("answered", &answered::violations(record))?;
+    ensure_holds("monotonic_counters", &monotonic_counters::violations(record))?;
+    ensure_holds("recovers", &recovers::violations(record))?;
+    ensure_holds("linearizable", &linearizable::check(record).violations)
 }
 
 /// Returns an error if there are any violations.
-pub fn ensure_none(invariant: &str, violations: &[String]) -> Result<()> {
+pub fn ensure_holds(invariant: &str, violations: &[String]) -> Result<()> {
     if violations.is_empty() {
         return Ok(());
     }

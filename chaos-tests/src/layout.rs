@@ -122,11 +122,11 @@ impl Layout {
     }
 
     /// Returns the configuration common to all nodes. `cluster_lines` holds the settings to bootstrap or join.
-    pub fn base_configuration(&self, node_layout: &NodeLayout, start: &str) -> String {
+    pub fn base_configuration(&self, node_layout: &NodeLayout, cluster_lines: &str) -> String {
         let NodeLayout { id, listening, advertised, http, .. } = node_layout;
         format!(
             "[node]\nid = {id}\nname = \"node-{id}\"\ndata_dir = \"data\"\n\n\
-             [cluster]\nid = \"{}\"\nlisten = \"{listening}\"\nadvertise = \"{advertised}\"\n{start}\n\
+             [cluster]\nid = \"{}\"\nlisten = \"{listening}\"\nadvertise = \"{advertised}\"\n{cluster_lines}\n\
              key_file = \"../cluster.key\"\nca_file = \"../ca.pem\"\ncertificate_file = \"node.pem\"\n\
              private_key_file = \"key.pem\"\n\n\
              [http]\nlisten = \"{http}\"\nurl = \"http://{http}\"\nplain = true\n\n\

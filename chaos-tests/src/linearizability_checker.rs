@@ -344,14 +344,14 @@ mod tests {
         assert_verdict(&seen(6), Verdict::NotLinearizable(2));
         // A request with an unknown outcome cannot take effect before it was sent, or more than once.
         assert_verdict(&[call(0, 10, Read(5)), unanswered_call(20, Write(5))], Verdict::NotLinearizable(0));
-        let twice = [
+        let applied_twice = [
             unanswered_call(0, Swap(0, 5, None)),
             call(10, 20, Read(5)),
             call(30, 40, Write(0)),
             call(50, 60, Read(0)),
             call(70, 80, Read(5)),
         ];
-        assert_verdict(&twice, Verdict::NotLinearizable(4));
+        assert_verdict(&applied_twice, Verdict::NotLinearizable(4));
         assert_verdict(&[unanswered_call(0, Write(5)), unanswered_call(1, Write(6))], Verdict::Linearizable);
     }
 
@@ -410,11 +410,11 @@ mod tests {
             return true;
         }
         for next in 0..calls.len() {
-            let too_early = |other: usize| {
+            let must_precede = |other: usize| {
                 !linearized[other]
                     && calls[other].answered.is_some_and(|answered| answered < calls[next].sent)
             };
-            if linearized[next] || (0..calls.len()).any(too_early) {
+            if linearized[next] || (0..calls.len()).any(must_precede) {
                 continue;
             }
             if let Some(after) = Register.apply(&state, &calls[next].operation) {

@@ -310,11 +310,11 @@ fn owner_of(peer: SocketAddr, local: SocketAddr, pids: &BTreeMap<u64, u32>) -> O
 }
 
 /// Returns the socket inode of a connection, given the contents of `/proc/net/tcp`.
-fn inode_of(table: &str, own: SocketAddr, other: SocketAddr) -> Option<u64> {
-    let (own, other) = (hex_address(own)?, hex_address(other)?);
+fn inode_of(table: &str, local: SocketAddr, remote: SocketAddr) -> Option<u64> {
+    let (local, remote) = (hex_address(local)?, hex_address(remote)?);
     table.lines().skip(1).find_map(|line| {
         let fields: Vec<&str> = line.split_whitespace().collect();
-        let found = *fields.get(1)? == own && *fields.get(2)? == other;
+        let found = *fields.get(1)? == local && *fields.get(2)? == remote;
         if found { fields.get(9)?.parse().ok() } else { None }
     })
 }
@@ -370,8 +370,9 @@ mod tests {
             assert!(!network.is_connected(1, 2));
             stream.write_all(b"two").await?;
             let mut answer = [0; 3];
-            let held = tokio::time::timeout(Duration::from_millis(300), stream.read_exact(&mut answer)).await;
-            assert!(held.is_err(), "got {answer:?}");
+            let read_result =
+                tokio::time::timeout(Duration::from_millis(300), stream.read_exact(&mut answer)).await;
+            assert!(read_result.is_err(), "got {answer:?}");
             network.heal();
             tokio::time::timeout(wait::TIMEOUT, stream.read_exact(&mut answer)).await??;
             assert_eq!(&answer, b"two");

@@ -111,11 +111,11 @@ fn hotp(key: &[u8], counter: u64) -> u32 {
     mac.update(&counter.to_be_bytes());
     let digest = mac.finalize().into_bytes();
     let offset = usize::from(digest.last().copied().unwrap_or_default() & 0x0f);
-    let four: [u8; 4] = digest
+    let word: [u8; 4] = digest
         .get(offset..offset.saturating_add(4))
-        .and_then(|four| four.try_into().ok())
+        .and_then(|word| word.try_into().ok())
         .unwrap_or_default();
-    (u32::from_be_bytes(four) & 0x7fff_ffff) % 10_u32.pow(DIGITS)
+    (u32::from_be_bytes(word) & 0x7fff_ffff) % 10_u32.pow(DIGITS)
 }
 
 #[cfg(test)]

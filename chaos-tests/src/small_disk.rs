@@ -14,7 +14,7 @@ use anyhow::{Context as _, Result, bail};
 const MOUNT_OPTIONS: &str = "size=512m,mode=700";
 
 /// Name of the file that fills the disk.
-const BALLAST: &str = "ballast";
+const FILLER_FILE: &str = "ballast";
 
 /// Each mount's source name is this prefix followed by the PID of the process that mounted it.
 const SOURCE_PREFIX: &str = "tessera-chaos-";
@@ -28,7 +28,7 @@ pub struct SmallDisk {
 impl SmallDisk {
     /// Mounts an empty disk. Returns `None` if this process lacks permission.
     pub fn mount(mount_point: &Path) -> Option<Self> {
-        unmount_abandoned();
+        unmount_stale();
         let source = format!("{SOURCE_PREFIX}{}", std::process::id());
         let mounted = Command::new("mount")
             .args(["-t", "tmpfs", "-o", MOUNT_OPTIONS, &source])
@@ -41,7 +41,7 @@ impl SmallDisk {
     /// Fills all remaining space.
     pub fn fill(&self) -> Result<()> {
         let mut file =
-            File::create(self.mount_point.join(BALLAST)).context("failed to create the ballast file")?;
+            File::create(self.mount_point.join(FILLER_FILE)).context("failed to create the ballast file")?;
         // Write large blocks first, then fill the remainder with small ones.
         for size in [1 << 20, 1 << 12] {
             let block = vec![0x5a; size];
@@ -58,7 +58,7 @@ impl SmallDisk {
     }
 
     pub fn free(&self) {
-        let _ = fs::remove_file(self.mount_point.join(BALLAST));
+        let _ = fs::remove_file(self.mount_point.join(FILLER_FILE));
     }
 }
 
@@ -73,7 +73,7 @@ fn unmount(mount_point: &Path) {
 }
 
 /// Unmounts disks left behind by killed test runs.
-fn unmount_abandoned() {
+fn unmount_stale() {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     for line in mounts.lines() {
         let mut fields = line.split(' ');

@@ -13,7 +13,7 @@ use tokio::task::JoinHandle;
 use crate::history::History;
 
 /// Maximum request size in bytes.
-const REQUEST_MAX: usize = 64 * 1024;
+const REQUEST_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReceivedMessage {
@@ -42,15 +42,15 @@ impl SmsGateway {
     pub async fn start(history: Arc<History>) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.context("failed to bind the SMS gateway")?;
         let address = listener.local_addr()?;
-        let arrivals = Inbox::default();
-        let received = Arc::clone(&arrivals);
+        let messages = Inbox::default();
+        let received = Arc::clone(&messages);
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 // Errors are expected, because nodes are killed mid-request.
                 tokio::spawn(handle_connection(stream, Arc::clone(&received), Arc::clone(&history)));
             }
         });
-        Ok(Self { address, inbox: arrivals, task })
+        Ok(Self { address, inbox: messages, task })
     }
 
     pub fn url(&self) -> String {
@@ -59,17 +59,17 @@ impl SmsGateway {
 
     /// Returns the messages sent to a phone number, oldest first.
     pub fn messages_to(&self, phone: &str) -> Vec<ReceivedMessage> {
-        let arrivals = self.inbox.lock().unwrap_or_else(PoisonError::into_inner);
-        arrivals.get(phone).cloned().unwrap_or_default()
+        let inbox = self.inbox.lock().unwrap_or_else(PoisonError::into_inner);
+        inbox.get(phone).cloned().unwrap_or_default()
     }
 }
 
 /// Records and acknowledges a message. The first message to each number hangs until the sender disconnects.
-async fn handle_connection(mut stream: TcpStream, arrivals: Inbox, history: Arc<History>) -> Result<()> {
+async fn handle_connection(mut stream: TcpStream, inbox: Inbox, history: Arc<History>) -> Result<()> {
     let (phone, text) = read(&mut stream).await?;
     let count = {
-        let mut arrivals = arrivals.lock().unwrap_or_else(PoisonError::into_inner);
-        let received = arrivals.entry(phone).or_default();
+        let mut inbox = inbox.lock().unwrap_or_else(PoisonError::into_inner);
+        let received = inbox.entry(phone).or_default();
         received.push(ReceivedMessage { at: history.now(), text });
         received.len()
     };
@@ -85,7 +85,10 @@ async fn read(stream: &mut TcpStream) -> Result<(String, String)> {
     let mut request = Vec::new();
     loop {
         let length = stream.read_buf(&mut request).await?;
-        anyhow::ensure!(length > 0 && request.len() <= REQUEST_MAX, "the request is truncated or too large");
+        anyhow::ensure!(
+            length > 0 && request.len() <= REQUEST_BYTES_MAX,
+            "the request is truncated or too large"
+        );
         let text = String::from_utf8_lossy(&request);
         let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
         let content_length = head.lines().find_map(|line| {

@@ -115,7 +115,7 @@ enum Command {
     /// Print a shell completion script.
     Completion(completion::Completion),
     /// Generate man pages for all commands.
-    Manual(man_pages::Manual),
+    Manual(man_pages::ManPagesArgs),
 }
 
 /// Parses the command line. Exits the process on `--help` and on usage errors.

@@ -28,7 +28,7 @@ const WIDE_COLUMNS: usize = 120;
 ///
 /// Logins and other values are untrusted: a line break could forge a line, an escape sequence could control
 /// the terminal, and a change of writing direction could disguise a value.
-fn escaped(text: &str) -> String {
+fn sanitize(text: &str) -> String {
     let is_hidden = |character: char| {
         character.is_control()
             || matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
@@ -46,7 +46,7 @@ fn escaped(text: &str) -> String {
 
 /// Prints one line to standard output.
 pub(crate) fn line(text: &str) {
-    let _ = writeln!(std::io::stdout().lock(), "{}", escaped(text));
+    let _ = writeln!(std::io::stdout().lock(), "{}", sanitize(text));
 }
 
 /// Prints text to standard output unchanged.
@@ -56,8 +56,8 @@ pub(crate) fn raw(text: &[u8]) {
 
 /// Prints an error to standard error. Continuation lines are indented so that they do not look like new messages.
 pub(crate) fn error(text: &str) {
-    let lines: Vec<String> = text.trim_end().split('\n').map(|line| escaped(line.trim())).collect();
-    let text = without_repeated_code(&lines.join("\n  "));
+    let lines: Vec<String> = text.trim_end().split('\n').map(|line| sanitize(line.trim())).collect();
+    let text = dedup_error_code(&lines.join("\n  "));
     let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&format!("tessera: {text}")));
 }
 
@@ -68,12 +68,12 @@ pub(crate) fn stderr_is_terminal() -> bool {
 /// Shows the progress of a long operation on one line of standard error, overwriting it each time.
 pub(crate) fn progress(text: &str) {
     let mut stream = std::io::stderr().lock();
-    let _ = write!(stream, "\r\x1b[K{}", escaped(text));
+    let _ = write!(stream, "\r\x1b[K{}", sanitize(text));
     let _ = stream.flush();
 }
 
 /// Renders a progress bar for [`progress`].
-pub(crate) fn bar(done: u64, total: u64) -> String {
+pub(crate) fn progress_bar(done: u64, total: u64) -> String {
     const WIDTH: u64 = 30;
     let full = (done.saturating_mul(WIDTH) / total.max(1)).min(WIDTH);
     let cells: String = (0..WIDTH).map(|index| if index < full { '#' } else { '.' }).collect();
@@ -83,23 +83,23 @@ pub(crate) fn bar(done: u64, total: u64) -> String {
 /// Prints a prompt to standard error, without a line break.
 pub(crate) fn question(text: &str) {
     let mut stream = std::io::stderr().lock();
-    let _ = write!(stream, "{}", wrap_for_stderr(&escaped(text)));
+    let _ = write!(stream, "{}", wrap_for_stderr(&sanitize(text)));
     let _ = stream.flush();
 }
 
 /// Prints an informational message to standard error.
 pub(crate) fn note(text: &str) {
-    let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&without_repeated_code(&escaped(text))));
+    let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&dedup_error_code(&sanitize(text))));
 }
 
 /// Removes the repeated code from server errors such as `error 1102: ERR1102: …`. JSON output keeps it.
-fn without_repeated_code(text: &str) -> String {
-    const START: &str = "the server reported error ";
+fn dedup_error_code(text: &str) -> String {
+    const PREFIX: &str = "the server reported error ";
     let strip_code = |chunk| {
         let split = str::split_once(chunk, ": ERR");
         split.filter(|(code, rest)| rest.starts_with(&format!("{code}: "))).map_or(chunk, |(_, rest)| rest)
     };
-    text.split(START).map(strip_code).collect::<Vec<&str>>().join(START)
+    text.split(PREFIX).map(strip_code).collect::<Vec<&str>>().join(PREFIX)
 }
 
 /// Wraps a message for the terminal. Indented lines and long words stay whole, so that they can be copied.
@@ -153,7 +153,7 @@ fn lay_out(
     rows: impl IntoIterator<Item = Vec<String>>,
     fit: fn(Table, usize) -> Vec<String>,
 ) -> Vec<String> {
-    let escape_row = |row: Vec<String>| row.iter().map(|cell| escaped(cell)).collect();
+    let escape_row = |row: Vec<String>| row.iter().map(|cell| sanitize(cell)).collect();
     let table = Table::new(header, rows.into_iter().map(escape_row));
     match terminal_width() {
         Some(width) => fit(table, width),
@@ -194,9 +194,9 @@ mod tests {
 
     #[test]
     fn the_progress_bar_is_full_on_completion() {
-        assert_eq!(bar(2, 4), format!("[{}{}] 2 of 4", "#".repeat(15), ".".repeat(15)));
-        assert_eq!(bar(4, 4), format!("[{}] 4 of 4", "#".repeat(30)));
-        assert!(bar(0, 0).ends_with("] 0 of 0"));
+        assert_eq!(progress_bar(2, 4), format!("[{}{}] 2 of 4", "#".repeat(15), ".".repeat(15)));
+        assert_eq!(progress_bar(4, 4), format!("[{}] 4 of 4", "#".repeat(30)));
+        assert!(progress_bar(0, 0).ends_with("] 0 of 0"));
     }
 
     #[test]
@@ -210,7 +210,7 @@ mod tests {
             ("the server reported error 410: no right", "the server reported error 410: no right"),
             ("nothing", "nothing"),
         ] {
-            assert_eq!(without_repeated_code(text), expected);
+            assert_eq!(dedup_error_code(text), expected);
         }
     }
 
@@ -218,7 +218,7 @@ mod tests {
     fn untrusted_text_cannot_control_the_terminal() {
         let login = "eve\n7  yes\r\u{1b}[2J\u{9b}1A\u{7f}\u{202e}ecila\u{2066}";
         let expected = r"eve\n7  yes\r\u{1b}[2J\u{9b}1A\u{7f}\u{202e}ecila\u{2066}";
-        assert_eq!(escaped(login), expected);
-        assert_eq!(escaped(r"Zoë 李 CORP\zoe"), r"Zoë 李 CORP\zoe");
+        assert_eq!(sanitize(login), expected);
+        assert_eq!(sanitize(r"Zoë 李 CORP\zoe"), r"Zoë 李 CORP\zoe");
     }
 }

@@ -94,8 +94,8 @@ impl ClientBuilder {
 
     /// Disables host name verification. This is safe only with a private CA.
     #[must_use]
-    pub fn any_host_name(mut self, any: bool) -> Self {
-        self.any_host_name = any;
+    pub fn any_host_name(mut self, allow: bool) -> Self {
+        self.any_host_name = allow;
         self
     }
 

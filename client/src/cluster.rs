@@ -191,8 +191,8 @@ impl Client {
     /// # Errors
     /// Same as [`Client::cluster_remove`].
     pub async fn cluster_leave(&self) -> Result<u64, ClientError> {
-        let leaving: LeaveReply = self.post("/cluster/leave", &[]).await?.into_value()?;
-        Ok(leaving.node)
+        let reply: LeaveReply = self.post("/cluster/leave", &[]).await?.into_value()?;
+        Ok(reply.node)
     }
 
     /// Transfers leadership to a member (`/cluster/transfer`) and waits for the transfer to complete. Returns the
@@ -202,8 +202,8 @@ impl Client {
     /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_transfer(&self, node: u64) -> Result<u64, ClientError> {
         let reply = self.post("/cluster/transfer", &[("node", &node.to_string())]).await?;
-        let transferred: TransferReply = reply.into_value()?;
-        Ok(transferred.milliseconds)
+        let transfer: TransferReply = reply.into_value()?;
+        Ok(transfer.milliseconds)
     }
 
     /// Triggers a snapshot on one or all members (`/cluster/snapshot`).

@@ -45,8 +45,8 @@ impl Client {
             ("description", request.description.as_deref()),
             ("send", Some(if request.send { "true" } else { "false" })),
         ];
-        let present = optional.into_iter().filter_map(|(name, value)| Some((name, value?)));
-        let parameters: Vec<(&str, &str)> = request.user.parameters().chain(present).collect();
+        let extra_params = optional.into_iter().filter_map(|(name, value)| Some((name, value?)));
+        let parameters: Vec<(&str, &str)> = request.user.parameters().chain(extra_params).collect();
         self.post("/admin/invite", &parameters).await?.into_value()
     }
 }

@@ -265,8 +265,12 @@ impl Client {
     ///
     /// # Errors
     /// Transport and API errors; 1102 for an unknown serial.
-    pub async fn replace_lost_token(&self, serial: &str, by: &str) -> Result<LostToken, ClientError> {
-        self.post("/admin/losttoken", &[("serial", serial), ("type", by)]).await?.into_value()
+    pub async fn replace_lost_token(
+        &self,
+        serial: &str,
+        replacement: &str,
+    ) -> Result<LostToken, ClientError> {
+        self.post("/admin/losttoken", &[("serial", serial), ("type", replacement)]).await?.into_value()
     }
 
     /// Replaces the realms of a token (`/admin/tokenrealm`).

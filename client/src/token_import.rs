@@ -109,7 +109,7 @@ impl Client {
         parameters: &[(&str, &str)],
         file_name: &str,
         content: &[u8],
-        each: &mut (dyn FnMut(ImportLine) + Send),
+        callback: &mut (dyn FnMut(ImportLine) + Send),
     ) -> Result<(), ClientError> {
         let path = "/admin/loadtokens";
         let mut all = parameters.to_vec();
@@ -122,7 +122,7 @@ impl Client {
             Ok((first, second)) => {
                 for line in std::iter::once(first).chain(second) {
                     finished |= matches!(line, ImportLine::Done { .. });
-                    each(line);
+                    callback(line);
                 }
             }
             Err(error) => parse_error = Some(error),

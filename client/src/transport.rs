@@ -28,7 +28,7 @@ const NDJSON: &str = "application/x-ndjson";
 const STREAM_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
 /// Timeout for the response headers, and for each chunk, of a streamed reply.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(60);
-const FORM: &str = "application/x-www-form-urlencoded";
+const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 
 /// How the client chooses a base URL for each request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -116,12 +116,13 @@ impl Transport {
         choice: UrlChoice,
         session: Option<Session>,
     ) -> Self {
-        let pinned = session.as_ref().and_then(|session| urls.iter().position(|url| *url == session.url));
+        let pinned_index =
+            session.as_ref().and_then(|session| urls.iter().position(|url| *url == session.url));
         Self {
             http,
             nodes: urls.into_iter().map(|url| Node { url, backoff_until: AtomicU64::new(0) }).collect(),
             choice,
-            next: AtomicUsize::new(pinned.unwrap_or(0)),
+            next: AtomicUsize::new(pinned_index.unwrap_or(0)),
             started: Instant::now(),
             session: Mutex::new(session),
         }
@@ -267,7 +268,7 @@ impl Transport {
                 let encoded =
                     form_urlencoded::Serializer::new(String::new()).extend_pairs(parameters).finish();
                 if request.method != Method::GET {
-                    body = Some((FORM, encoded.into_bytes()));
+                    body = Some((FORM_CONTENT_TYPE, encoded.into_bytes()));
                 } else if !encoded.is_empty() {
                     target.push('?');
                     target.push_str(&encoded);
@@ -344,7 +345,7 @@ pub(crate) async fn read_lines(
     url: &str,
     path: &str,
     mut response: Response,
-    each: &mut (dyn FnMut(&[u8]) + Send),
+    callback: &mut (dyn FnMut(&[u8]) + Send),
 ) -> Result<(), ClientError> {
     let (status, headers) = (response.status().as_u16(), response.headers().clone());
     let content_type =
@@ -360,7 +361,7 @@ pub(crate) async fn read_lines(
         buffer.extend_from_slice(&chunk);
         let complete = buffer.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end.saturating_add(1));
         let partial_line = buffer.split_off(complete);
-        buffer.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()).for_each(&mut *each);
+        buffer.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()).for_each(&mut *callback);
         buffer = partial_line;
         if buffer.len() > REPLY_BYTES_MAX {
             return Err(ClientError::bad_reply(path, "exceeds the 256 MiB limit"));

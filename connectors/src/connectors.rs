@@ -220,8 +220,8 @@ impl Connectors {
             return Ok(Answer::User(Some(user)));
         }
         let mut users = self.resolver(resolver, keyring).await?.find_by_login(login).await?;
-        let only = users.first().filter(|_| users.len() == 1);
-        self.users.put(resolver, key, only, Instant::now());
+        let unique_user = users.first().filter(|_| users.len() == 1);
+        self.users.put(resolver, key, unique_user, Instant::now());
         Ok(if users.len() > 1 { Answer::Users(users) } else { Answer::User(users.pop()) })
     }
 

@@ -101,8 +101,8 @@ impl Messenger {
         let mut route =
             Failover::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
         // Only SMS can have several providers. If there is just one, it is tried even after recent failures.
-        let unshared = Backoff::default();
-        let backoff = if message.channel == Channel::Sms { &self.backoff } else { &unshared };
+        let no_backoff = Backoff::default();
+        let backoff = if message.channel == Channel::Sms { &self.backoff } else { &no_backoff };
         let mut next = backoff.with_state(now(), |state, now| route.begin(state, now));
         let mut last_error = String::new();
         let mut left = u32::try_from(message.providers.len()).unwrap_or(u32::MAX).max(1);
@@ -164,8 +164,8 @@ impl Messenger {
                 self.send_with_timeout(&message, provider, keyring, limit).await
             }
             None => {
-                let reached = timeout(limit, self.probe(channel, provider, &settings)).await;
-                reached.unwrap_or_else(|_| Err(ProviderError::Unavailable("timed out".to_owned())))
+                let probe_result = timeout(limit, self.probe(channel, provider, &settings)).await;
+                probe_result.unwrap_or_else(|_| Err(ProviderError::Unavailable("timed out".to_owned())))
             }
         };
         let (problem, response) = match result {
@@ -183,7 +183,7 @@ impl Messenger {
         provider: &ProviderRef,
         settings: &Settings,
     ) -> Result<String, ProviderError> {
-        let reached = match class_of(channel, provider)? {
+        let probe_result = match class_of(channel, provider)? {
             ProviderClass::HttpSms | ProviderClass::RestSms => http::probe(settings).await,
             ProviderClass::CustomVoice => http::probe_voice(settings).await,
             ProviderClass::DefaultPush => http::probe_push(settings).await,
@@ -194,7 +194,7 @@ impl Messenger {
                 Err(refused("this provider can only be tested by sending a message; specify a recipient"))
             }
         };
-        reached.map(|()| String::new())
+        probe_result.map(|()| String::new())
     }
 
     /// Sends the message through one provider and returns its reply.

@@ -96,7 +96,7 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
         return PasswordVerdict::Mismatch;
     }
     let stored = stored.trim();
-    let same = |computed: String| bool::from(computed.as_bytes().ct_eq(stored.as_bytes()));
+    let equals_stored = |computed: String| bool::from(computed.as_bytes().ct_eq(stored.as_bytes()));
     let matches = if let Some((scheme, rest)) = ldap_style::split(stored) {
         if scheme.eq_ignore_ascii_case("CRYPT") {
             return check_database_password(rest, submitted);
@@ -105,11 +105,11 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
     } else if bcrypt_scheme::recognizes(stored) {
         bcrypt_scheme::matches(stored, submitted)
     } else if phpass::recognizes(stored) {
-        phpass::hash_with_stored_params(stored, submitted).map(same)
+        phpass::hash_with_stored_params(stored, submitted).map(equals_stored)
     } else if let Some(computed) = mysql::hash_with_stored_scheme(stored, submitted) {
         Ok(computed.as_bytes().ct_eq(stored.to_ascii_uppercase().as_bytes()).into())
     } else if des_crypt::recognizes_extended(stored) {
-        des_crypt::hash_extended_with_stored_params(stored, submitted).map(same)
+        des_crypt::hash_extended_with_stored_params(stored, submitted).map(equals_stored)
     } else {
         return check_password(stored, submitted);
     };

@@ -13,7 +13,7 @@ use tokio::task::{JoinError, JoinHandle, spawn_blocking};
 use crate::resolver::{PasswdResolver, ResolverError, UserIdResolver};
 
 /// Limit on open resolvers. When it is reached, all are closed and reopened on demand.
-const OPEN_MAX: usize = 1024;
+const RESOLVERS_MAX: usize = 1024;
 /// Maximum number of versions of one resolver that can be open at once.
 const DEFINITIONS_MAX: usize = 4;
 /// How long an old definition stays open after its last use. A long listing keeps the definition it started with,
@@ -63,7 +63,7 @@ impl CachedResolver {
             && self.attributes == requested.attributes
     }
 
-    fn is_used(&self, now: Instant) -> bool {
+    fn is_recently_used(&self, now: Instant) -> bool {
         now.saturating_duration_since(self.last_used) < IDLE_TIMEOUT
     }
 }
@@ -73,7 +73,7 @@ impl ResolverCache {
     pub(crate) fn get(&self, requested: &ResolverRef, now: Instant) -> Option<Arc<dyn UserIdResolver>> {
         let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let definitions = all.get_mut(&requested.spec)?;
-        definitions.retain(|open| open.matches(requested) || open.is_used(now));
+        definitions.retain(|open| open.matches(requested) || open.is_recently_used(now));
         let cached = definitions.iter_mut().find(|open| open.matches(requested))?;
         cached.last_used = now;
         Some(Arc::clone(&cached.resolver))
@@ -83,7 +83,7 @@ impl ResolverCache {
     pub(crate) async fn lock_for_open(&self, requested: &ResolverRef) -> OwnedMutexGuard<PendingLoad> {
         let lock = {
             let mut locks = self.open_locks.lock().unwrap_or_else(PoisonError::into_inner);
-            if locks.len() >= OPEN_MAX {
+            if locks.len() >= RESOLVERS_MAX {
                 locks.clear();
             }
             Arc::clone(locks.entry(requested.spec.clone()).or_default())
@@ -93,11 +93,11 @@ impl ResolverCache {
 
     pub(crate) fn put(&self, requested: &ResolverRef, resolver: Arc<dyn UserIdResolver>, now: Instant) {
         let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        if all.len() >= OPEN_MAX {
+        if all.len() >= RESOLVERS_MAX {
             all.clear();
         }
         let definitions = all.entry(requested.spec.clone()).or_default();
-        definitions.retain(|open| !open.matches(requested) && open.is_used(now));
+        definitions.retain(|open| !open.matches(requested) && open.is_recently_used(now));
         if definitions.len() >= DEFINITIONS_MAX {
             definitions.remove(0);
         }

@@ -7,7 +7,7 @@ use rsa::pkcs8::EncodePrivateKey as _;
 use tessera_core::secret::SecretText;
 
 /// RSA key size. Signatures are fast to verify in the app, and a longer key would only enlarge QR codes and requests.
-const BITS: usize = 2048;
+const KEY_BITS: usize = 2048;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeyError {
@@ -19,7 +19,7 @@ pub(crate) enum KeyError {
 
 /// Generates an RSA key as Base64-encoded PKCS#8. May take a few seconds.
 pub(crate) fn generate() -> Result<SecretText, KeyError> {
-    let key = PrivateKey::new(&mut SysRng, BITS)?;
+    let key = PrivateKey::new(&mut SysRng, KEY_BITS)?;
     Ok(SecretText::new(BASE64.encode(key.to_pkcs8_der()?.as_bytes())))
 }
 

@@ -20,7 +20,7 @@ pub(crate) fn verify(public_keys: &str, message: &[u8], signature: &[u8]) -> Res
         return Err(NoPublicKey);
     }
     let algorithms = default_provider().signature_verification_algorithms;
-    let rsa = algorithms.all.iter().find(|known| known.signature_alg_id() == alg_id::RSA_PKCS1_SHA256);
+    let rsa = algorithms.all.iter().find(|alg| alg.signature_alg_id() == alg_id::RSA_PKCS1_SHA256);
     for key in &keys {
         let (_, parsed) = SubjectPublicKeyInfo::from_der(key).map_err(|_| NoPublicKey)?;
         let bits = &parsed.subject_public_key.data;

@@ -183,14 +183,14 @@ impl ServerHealth {
         if before.last_timeout.is_some_and(|timed_out_at| sent_at < timed_out_at) {
             return;
         }
-        let times = if before.is_recent(sent_at) { before.consecutive_timeouts.saturating_add(1) } else { 1 };
-        if times == TIMEOUTS_UNTIL_DOWN {
+        let count = if before.is_recent(sent_at) { before.consecutive_timeouts.saturating_add(1) } else { 1 };
+        if count == TIMEOUTS_UNTIL_DOWN {
             let server = &name.address;
             tracing::warn!(server, "server is unresponsive, using a shorter timeout until it recovers");
         }
         records.insert(
             name.clone(),
-            HealthRecord { last_timeout: Some(now), consecutive_timeouts: times, ..before },
+            HealthRecord { last_timeout: Some(now), consecutive_timeouts: count, ..before },
         );
     }
 }

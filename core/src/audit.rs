@@ -126,9 +126,9 @@ impl LoginLabels {
     pub fn from_history(history: &[HistoryRow]) -> Option<Self> {
         let HistoryRow::Audit(row) = history.first()? else { return None };
         // Pairing, challenge initialization and offline refills are not logins.
-        let is_other =
+        let is_excluded =
             matches!(&*row.action, "validate/pair" | "validate/initialize" | "validate/offlinerefill");
-        if !row.action.starts_with("validate/") || is_other {
+        if !row.action.starts_with("validate/") || is_excluded {
             return None;
         }
         let mut types = row.token_type.split_whitespace().map(TokenType::find);

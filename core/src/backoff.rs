@@ -24,7 +24,7 @@ pub struct Backoff {
 #[derive(Clone, Copy, Debug)]
 struct FailureState {
     blocked_until: UnixMillis,
-    repetitions: u32,
+    exponent: u32,
 }
 
 impl Backoff {
@@ -49,16 +49,16 @@ impl Backoff {
     /// Records a failure and returns the end of the backoff period. Concurrent attempts count only once, so that a busy
     /// node does not mistake one failure for a series.
     pub fn record_failure(&mut self, resource: &str, now: UnixMillis) -> UnixMillis {
-        let repetitions = match self.failures.get(resource) {
+        let exponent = match self.failures.get(resource) {
             Some(failure) if now < failure.blocked_until => return failure.blocked_until,
-            Some(failure) => FAILURES_MAX.min(failure.repetitions + 1),
+            Some(failure) => FAILURES_MAX.min(failure.exponent + 1),
             None => 0,
         };
         if self.failures.len() >= RESOURCES_MAX {
             self.failures.retain(|_, failure| now < failure.blocked_until);
         }
-        let blocked_until = now.plus_seconds(DELAY_SECONDS + (DELAY_SECONDS << repetitions));
-        self.failures.insert(resource.into(), FailureState { blocked_until, repetitions });
+        let blocked_until = now.plus_seconds(DELAY_SECONDS + (DELAY_SECONDS << exponent));
+        self.failures.insert(resource.into(), FailureState { blocked_until, exponent });
         blocked_until
     }
 

@@ -75,9 +75,9 @@ impl Configuration {
 
     #[must_use]
     pub fn providers_of(&self, channel: Channel) -> Providers {
-        let of_channel = self.providers.keys().filter(|(of, _)| *of == channel);
+        let keys = self.providers.keys().filter(|(other, _)| *other == channel);
         Providers {
-            names: of_channel.map(|(_, name)| name.clone()).collect(),
+            names: keys.map(|(_, name)| name.clone()).collect(),
             configured_default: self.settings.text(channel.default_key()).map(ProviderName::from),
         }
     }

@@ -24,15 +24,15 @@ pub fn escape_formulas_unquoted(text: &str) -> String {
     escape(text, CELL_SEPARATORS_UNQUOTED)
 }
 
-fn escape(text: &str, breaks: &[char]) -> String {
+fn escape(text: &str, separators: &[char]) -> String {
     let text = text.replace(|c: char| c.is_control() && !CELL_SEPARATORS.contains(&c), " ");
     let mut out = String::with_capacity(text.len());
     if text.starts_with(['\t', '\r']) {
         out.push('\'');
     }
-    for part in text.split_inclusive(breaks) {
+    for part in text.split_inclusive(separators) {
         // A cell may have its own quotation marks, which are not part of its value.
-        let cell = part.trim_matches(|c: char| c.is_whitespace() || c == '"' || breaks.contains(&c));
+        let cell = part.trim_matches(|c: char| c.is_whitespace() || c == '"' || separators.contains(&c));
         if cell.starts_with(FORMULA_PREFIXES) && !is_number(cell) {
             out.push('\'');
         }

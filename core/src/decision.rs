@@ -173,9 +173,7 @@ pub enum Refusal {
     /// The session is missing or does not permit this action.
     #[error("No valid session")]
     NoSession,
-    #[error(
-        "The policy settings do not allow you to do this until you verify your second factor again"
-    )]
+    #[error("The policy settings do not allow you to do this until you verify your second factor again")]
     StaleFactor,
     #[error("Error: {0}")]
     InvalidPin(String),

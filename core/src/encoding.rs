@@ -14,13 +14,15 @@ use serde::{Deserialize, Deserializer};
 pub const OCTETS: &str = "octets";
 
 /// Reads a byte string of fixed length.
-pub(crate) fn octets<'de, const N: usize, D: Deserializer<'de>>(from: D) -> Result<[u8; N], D::Error> {
-    from.deserialize_tuple_struct(OCTETS, N, Octets)
+pub(crate) fn octets<'de, const N: usize, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<[u8; N], D::Error> {
+    deserializer.deserialize_tuple_struct(OCTETS, N, ArrayVisitor)
 }
 
-struct Octets<const N: usize>;
+struct ArrayVisitor<const N: usize>;
 
-impl<'de, const N: usize> Visitor<'de> for Octets<N> {
+impl<'de, const N: usize> Visitor<'de> for ArrayVisitor<N> {
     type Value = [u8; N];
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -42,12 +44,12 @@ impl<'de, const N: usize> Visitor<'de> for Octets<N> {
 
 /// Reads a byte string of any length.
 pub(crate) fn bytes<'de, D: Deserializer<'de>>(from: D) -> Result<Box<[u8]>, D::Error> {
-    from.deserialize_byte_buf(Bytes)
+    from.deserialize_byte_buf(BytesVisitor)
 }
 
-struct Bytes;
+struct BytesVisitor;
 
-impl Visitor<'_> for Bytes {
+impl Visitor<'_> for BytesVisitor {
     type Value = Box<[u8]>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

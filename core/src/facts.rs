@@ -382,9 +382,9 @@ mod tests {
     fn stream_is_hmac_sha256_of_a_counter() {
         // printf '\0\0\0\0\0\0\0\0' | openssl dgst -sha256 -mac HMAC -macopt hexkey:0707…07
         let first: [u8; 4] = Random::new(&[7; 32]).bytes();
-        let whole: [u8; 40] = Random::new(&[7; 32]).bytes();
-        assert_eq!(whole.first_chunk::<4>(), Some(&first));
-        assert_ne!(whole[0..8], whole[32..40]);
+        let all_bytes: [u8; 40] = Random::new(&[7; 32]).bytes();
+        assert_eq!(all_bytes.first_chunk::<4>(), Some(&first));
+        assert_ne!(all_bytes[0..8], all_bytes[32..40]);
     }
 
     #[test]

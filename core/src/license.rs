@@ -95,15 +95,20 @@ impl License {
     /// Returns the start of the last valid day, or `None` if the expiry is missing, invalid or `never`. A relative
     /// expiry counts from `installed`.
     #[must_use]
-    pub fn last_day(&self, installed: UnixMillis) -> Option<UnixMillis> {
-        let day = self.expiry().and_then(|text| last_day(text, installed)).flatten()?;
+    pub fn last_day(&self, installed_at: UnixMillis) -> Option<UnixMillis> {
+        let day = self.expiry().and_then(|text| last_day(text, installed_at)).flatten()?;
         day.checked_mul(SECONDS_PER_DAY).map(UnixMillis::from_seconds)
     }
 
     /// Returns the reason if the subscription is invalid. A relative expiry counts from `installed`.
     #[must_use]
-    pub fn problem(&self, state: &dyn StateRead, now: UnixMillis, installed: UnixMillis) -> Option<String> {
-        match self.expiry().map(|text| last_day(text, installed)) {
+    pub fn problem(
+        &self,
+        state: &dyn StateRead,
+        now: UnixMillis,
+        installed_at: UnixMillis,
+    ) -> Option<String> {
+        match self.expiry().map(|text| last_day(text, installed_at)) {
             Some(None) => return Some("the subscription has an invalid expiry date".to_owned()),
             Some(Some(Some(last))) if now.seconds() / SECONDS_PER_DAY > last => {
                 return Some("the subscription has expired".to_owned());
@@ -128,7 +133,7 @@ fn between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<
 
 /// Parses an expiry date into days since 1970. Returns `Some(None)` for `never`.
 #[expect(clippy::option_option, reason = "distinguishes an invalid date from no expiry")]
-fn last_day(text: &str, installed: UnixMillis) -> Option<Option<u64>> {
+fn last_day(text: &str, installed_at: UnixMillis) -> Option<Option<u64>> {
     if text.eq_ignore_ascii_case("never") {
         return Some(None);
     }
@@ -136,7 +141,7 @@ fn last_day(text: &str, installed: UnixMillis) -> Option<Option<u64>> {
         && unit.trim().eq_ignore_ascii_case("days")
     {
         let days: u64 = days.parse().ok()?;
-        return Some(Some((installed.seconds() / SECONDS_PER_DAY).checked_add(days)?));
+        return Some(Some((installed_at.seconds() / SECONDS_PER_DAY).checked_add(days)?));
     }
     let parts: Vec<&str> = text.split(['.', '/', '-']).collect();
     let [first, second, third] = parts.as_slice() else { return None };
@@ -228,12 +233,12 @@ pub(crate) mod tests {
         ] {
             let license = License::parse(&file(&format!("expire={expire}"))).unwrap();
             assert_eq!(license.problem(&state, now, installed).is_none(), valid, "{expire}");
-            let has_end = !matches!(expire, "never" | "tomorrow");
+            let has_expiry = !matches!(expire, "never" | "tomorrow");
             let last = license.last_day(installed);
-            assert_eq!(last.is_some(), has_end, "{expire}");
+            assert_eq!(last.is_some(), has_expiry, "{expire}");
             assert_eq!(
                 last.is_none_or(|last| last.0 + SECONDS_PER_DAY * 1000 > now.0),
-                valid || !has_end,
+                valid || !has_expiry,
                 "{expire}"
             );
         }

@@ -216,12 +216,12 @@ pub fn parse(text: &str, form: &UserFileFormat) -> Result<Vec<ManagedUser>, File
 fn csv_users(
     mut rows: Vec<(usize, Vec<String>)>,
     skip_header: bool,
-    given: Option<&BTreeMap<String, usize>>,
+    explicit_columns: Option<&BTreeMap<String, usize>>,
 ) -> Result<Vec<(usize, ManagedUser)>, FileError> {
     rows.retain(|(_, row)| !is_separator(row));
-    let header_row = if given.is_none() { find_header(&rows)? } else { None };
-    let (columns, before) = match (given, header_row) {
-        (Some(given), _) => (given.clone(), usize::from(skip_header)),
+    let header_row = if explicit_columns.is_none() { find_header(&rows)? } else { None };
+    let (columns, before) = match (explicit_columns, header_row) {
+        (Some(explicit_columns), _) => (explicit_columns.clone(), usize::from(skip_header)),
         (None, Some((index, columns))) => (columns, index + 1),
         (None, None) => (default_columns(), usize::from(skip_header)),
     };
@@ -443,8 +443,8 @@ mod tests {
         let saved = format!("alice,1{0}\r\n", ",".repeat(30))
             + &format!("{}\r\n", ",".repeat(31)).repeat(ROWS_MAX + 1);
         assert_eq!(parse(&saved, &UserFileFormat::default()).unwrap().len(), 1);
-        let commented = format!("{}alice:x:1:1:::", "#\n\n".repeat(ROWS_MAX + 1));
-        assert_eq!(parse(&commented, &UserFileFormat::Passwd).unwrap().len(), 1);
+        let with_comments = format!("{}alice:x:1:1:::", "#\n\n".repeat(ROWS_MAX + 1));
+        assert_eq!(parse(&with_comments, &UserFileFormat::Passwd).unwrap().len(), 1);
     }
 
     fn user(fields: [&str; 8]) -> ManagedUser {
@@ -455,7 +455,7 @@ mod tests {
 
     /// The quoting rules are those of RFC 4180, section 2.
     #[test]
-    fn csv_files_are_read_with_quotes_blank_lines_and_missing_columns() {
+    fn parses_csv_with_quotes_blank_lines_and_missing_columns() {
         let text = "\u{feff}alice,1,Adams,Alice,a@x,1,2,$6$x\r\n\"bob\",2,\"Brown, \"\"Bobby\"\"\",Bob\n\n\
                     carol,4,\"two\nlines\"\n";
         let users = parse(text, &UserFileFormat::default()).unwrap();
@@ -495,16 +495,16 @@ mod tests {
             "Staff of November;;;\n;;;\nVorname;Nachname;Personal-Nummer;Benutzer\nAlice;Adams;1;alice\n;;2;bob\n",
         ] {
             assert_eq!(parse(text, &UserFileFormat::default()).unwrap(), expected, "{text:?}");
-            let skipping =
+            let skipping_header =
                 UserFileFormat::Csv { delimiter: None, quote: '"', skip_header: true, columns: None };
             if text.contains("ser") {
-                assert_eq!(parse(text, &skipping).unwrap(), expected, "{text:?}");
+                assert_eq!(parse(text, &skipping_header).unwrap(), expected, "{text:?}");
             }
         }
     }
 
     #[test]
-    fn passwd_files_are_read_with_their_gecos_field() {
+    fn parses_passwd_gecos_field() {
         let text = "# comment\nalice:HASH:1001:100:Alice van Dyk,Room 1,+49 1,+49 2,a@x:/home/a:/bin/sh\nbob:x:7:7::\n";
         let expected = [
             user(["alice", "1001", "van Dyk", "Alice", "a@x", "+49 2", "+49 1", "HASH"]),
@@ -514,7 +514,7 @@ mod tests {
     }
 
     #[test]
-    fn files_with_the_same_user_twice_or_without_users_are_refused() {
+    fn rejects_duplicate_users_and_empty_files() {
         let duplicate = |line, field| FileError::Duplicate { line, field };
         for (text, problem) in [
             ("a,1\nb,2\na,3", duplicate(3, "username")),

@@ -25,9 +25,9 @@ impl RadiusClientEntry {
     /// Formats the client's networks, omitting the prefix length for single addresses.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
-        let is_single = |network: &IpNet| network.prefix_len() == network.max_prefix_len();
+        let is_host = |network: &IpNet| network.prefix_len() == network.max_prefix_len();
         let text = |network: &IpNet| {
-            if is_single(network) { network.addr().to_string() } else { network.to_string() }
+            if is_host(network) { network.addr().to_string() } else { network.to_string() }
         };
         self.networks.iter().map(text).collect()
     }

@@ -22,12 +22,12 @@ pub fn alphabet(contents: &str) -> String {
 
 /// Generates a random string of up to [`LENGTH_MAX`] characters. It need not contain every character class.
 pub fn generate(random: &mut Random, length: u32, alphabet: &str) -> SecretText {
-    let letters: Vec<char> = alphabet.chars().collect();
-    let count = u32::try_from(letters.len()).unwrap_or(u32::MAX);
+    let chars: Vec<char> = alphabet.chars().collect();
+    let count = u32::try_from(chars.len()).unwrap_or(u32::MAX);
     let mut text = String::with_capacity(4 * usize::try_from(length.min(LENGTH_MAX)).unwrap_or_default());
     for _ in 0..length.min(LENGTH_MAX) {
         let at = usize::try_from(random.below(count)).unwrap_or_default();
-        text.extend(letters.get(at));
+        text.extend(chars.get(at));
     }
     SecretText::new(text)
 }

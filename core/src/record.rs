@@ -40,7 +40,9 @@ pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusCredential};
 pub use session::{SessionStage, SessionV1};
-pub use token::{AutoResync, CREDENTIAL_ID, InfoValue, PAIRING, Pin, TokenInfo, TokenType, TokenV1, UsageV1};
+pub use token::{
+    AutoResync, CREDENTIAL_ID, InfoValue, PAIRING_STATE_KEY, Pin, TokenInfo, TokenType, TokenV1, UsageV1,
+};
 pub use token_view::{NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.

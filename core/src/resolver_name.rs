@@ -96,12 +96,14 @@ pub const ADMIN_REALM: &str = "linotp_admins";
 /// The definition has no flag for this, so it is detected from attribute names specific to Active Directory.
 #[must_use]
 pub fn is_active_directory(definition: &ResolverV1) -> bool {
-    const ATTRIBUTES: [&str; 3] = ["objectGUID", "sAMAccountName", "userPrincipalName"];
-    let mentions = |parameter: &str| {
+    const AD_ATTRIBUTES: [&str; 3] = ["objectGUID", "sAMAccountName", "userPrincipalName"];
+    let has_ad_attribute = |parameter: &str| {
         let Some(Parameter::Plain(text)) = definition.parameters.get(parameter) else { return false };
         let mut words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
-        words.any(|word| ATTRIBUTES.iter().any(|attribute| attribute.eq_ignore_ascii_case(word)))
+        words.any(|word| AD_ATTRIBUTES.iter().any(|attribute| attribute.eq_ignore_ascii_case(word)))
     };
     definition.kind == ResolverKind::Ldap
-        && ["UIDTYPE", "LOGINNAMEATTRIBUTE", "LDAPFILTER", "LDAPSEARCHFILTER"].into_iter().any(mentions)
+        && ["UIDTYPE", "LOGINNAMEATTRIBUTE", "LDAPFILTER", "LDAPSEARCHFILTER"]
+            .into_iter()
+            .any(has_ad_attribute)
 }

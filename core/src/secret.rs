@@ -319,7 +319,7 @@ impl Keyring {
     }
 
     /// Returns the usage counters of each key since startup.
-    pub fn uses(&self) -> impl Iterator<Item = KeyUsageCounts> {
+    pub fn usage_counts(&self) -> impl Iterator<Item = KeyUsageCounts> {
         self.keys.iter().map(|(id, key)| KeyUsageCounts {
             key: *id,
             sealed: key.sealed.load(Ordering::Relaxed),
@@ -424,8 +424,8 @@ mod tests {
         assert_eq!(sample_keyring().open(Purpose::UserPin, "A1", &sealed), Err(SealError::Corrupt(KeyId(1))));
         let other = Keyring::new(KeyId(1), &[8; 32]);
         assert_eq!(other.open(Purpose::Seed, "A1", &sealed), Err(SealError::Corrupt(KeyId(1))));
-        let renamed = Keyring::new(KeyId(2), &[7; 32]);
-        assert_eq!(renamed.open(Purpose::Seed, "A1", &sealed), Err(SealError::UnknownKey(KeyId(1))));
+        let other_keyring = Keyring::new(KeyId(2), &[7; 32]);
+        assert_eq!(other_keyring.open(Purpose::Seed, "A1", &sealed), Err(SealError::UnknownKey(KeyId(1))));
     }
 
     #[test]
@@ -448,7 +448,7 @@ mod tests {
         ring.open(Purpose::Seed, "A1", &sealed).unwrap();
         ring.open(Purpose::Seed, "A2", &sealed).unwrap_err();
         let uses: Vec<(u32, u64, u64)> =
-            ring.uses().map(|uses| (uses.key.0, uses.sealed, uses.opened)).collect();
+            ring.usage_counts().map(|uses| (uses.key.0, uses.sealed, uses.opened)).collect();
         assert_eq!(uses, [(1, 1, 1), (2, 1, 0)]);
     }
 

@@ -42,9 +42,9 @@ pub fn generate(
     // The count is only a starting point, so read it without adding a precondition. Uniqueness is checked below.
     let tokens = view.unrecorded().index_len(&IndexKey::TokensOfType(token_type));
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
-    let has_phone = matches!(token_type, TokenType::Qr | TokenType::Push);
+    let is_phone_token = matches!(token_type, TokenType::Qr | TokenType::Push);
     let remaining = LENGTH_MAX.saturating_sub(prefix.chars().count());
-    let length = if has_phone { PHONE_SUFFIX_LEN.min(remaining).max(SUFFIX_LEN) } else { SUFFIX_LEN };
+    let length = if is_phone_token { PHONE_SUFFIX_LEN.min(remaining).max(SUFFIX_LEN) } else { SUFFIX_LEN };
     let mut tries = 0_u64;
     loop {
         let serial = parse(&candidate_serial(prefix, number, length, random))?;
@@ -170,7 +170,7 @@ mod tests {
 
     /// Once the random hex digit has no unused values left, the sequence number must increase.
     #[test]
-    fn taken_serials_are_not_generated_again() {
+    fn generation_skips_existing_serials() {
         let mut state = TestState::new();
         for digit in 0..16 {
             state.run(&init(Some(&format!("P1000000{digit:X}")), None, "totp")).unwrap();
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn unusable_serials_are_refused() {
+    fn rejects_invalid_serials() {
         assert!(parse(&"x".repeat(40)).is_ok());
         for bad in ["x".repeat(41), "a*".to_owned(), "a\nb".to_owned()] {
             assert!(parse(&bad).is_err(), "{bad:?}");

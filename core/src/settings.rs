@@ -30,7 +30,7 @@ const RETENTION_ROWS: &str = "audit.retention_rows";
 pub(crate) const DEFAULT_REALM: &str = "DefaultRealm";
 
 /// The default duration of a token lock. Policies can override it.
-const LOCK_ENDS: &str = "DefaultLockEnds";
+const LOCK_DURATION_KEY: &str = "DefaultLockEnds";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AuditRetention {
@@ -167,7 +167,7 @@ impl Settings {
     /// reset.
     #[must_use]
     pub fn lock_duration(&self) -> Option<u64> {
-        Some(self.seconds(LOCK_ENDS, 0)).filter(|seconds| *seconds > 0)
+        Some(self.seconds(LOCK_DURATION_KEY, 0)).filter(|seconds| *seconds > 0)
     }
 
     /// `DefaultCountWindow`: the look-ahead window for new tokens.
@@ -215,7 +215,7 @@ impl Settings {
 
     /// `AutoResync`: whether two consecutive OTPs beyond the look-ahead window resynchronize a token.
     #[must_use]
-    pub fn resyncs_automatically(&self) -> bool {
+    pub fn auto_resync_enabled(&self) -> bool {
         self.flag("AutoResync", false)
     }
 
@@ -451,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn absent_keys_have_their_defaults() {
+    fn missing_keys_use_defaults() {
         let none = Settings::default();
         assert_eq!(none.default_fail_count_max(), 10);
         assert_eq!(none.default_count_window(), 10);
@@ -460,7 +460,7 @@ mod tests {
         assert!(!none.resets_fail_count());
         assert_eq!(none.challenge_validity_seconds("Email"), 120);
         assert!(none.prepends_pin());
-        assert!(!none.resyncs_automatically());
+        assert!(!none.auto_resync_enabled());
         assert_eq!(none.auto_resync_timeout_seconds(), 300);
         assert_eq!(none.transaction_id_length(), 17);
         assert_eq!((none.totp_time_step_seconds(), none.totp_time_window_seconds()), (30, 180));

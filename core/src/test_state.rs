@@ -35,9 +35,9 @@ pub(crate) struct DirectoryUser {
 impl DirectoryUser {
     /// Mimics LDAP, which matches any value of the login attribute and may ignore case.
     fn matches_login(&self, login: &str) -> bool {
-        let UserEntry { login: own, multi_valued: several, ignores_case, .. } = &*self.entry;
-        let others = several.get("username").into_iter().flatten();
-        others.chain([own]).any(|name| {
+        let UserEntry { login: own_login, multi_valued, ignores_case, .. } = &*self.entry;
+        let others = multi_valued.get("username").into_iter().flatten();
+        others.chain([own_login]).any(|name| {
             name == login || (*ignores_case && name.to_lowercase() == login.trim_end().to_lowercase())
         })
     }
@@ -101,9 +101,9 @@ impl StateRead for TestState {
         self.indexes.get(index).map_or(0, |(_, members)| members.len())
     }
 
-    fn scan(&self, from: &Key, step: ScanVisitor<'_>) {
+    fn scan(&self, from: &Key, visit: ScanVisitor<'_>) {
         for (key, slot) in self.slots.range(from..) {
-            if let ControlFlow::Break(()) = step(key, slot) {
+            if let ControlFlow::Break(()) = visit(key, slot) {
                 return;
             }
         }
@@ -376,7 +376,7 @@ impl TestState {
             return answer.clone();
         }
         let down = |spec: &ResolverSpec| self.unavailable.contains(spec);
-        let user_where = |spec: &ResolverSpec, matches: &dyn Fn(&DirectoryUser) -> bool| {
+        let find_user = |spec: &ResolverSpec, matches: &dyn Fn(&DirectoryUser) -> bool| {
             self.directory.iter().find(|user| user.resolver == *spec && matches(user))
         };
         match question {
@@ -394,17 +394,17 @@ impl TestState {
                 Answer::ResolverFailed(ResolverFailure::new(FailureCause::ConnectionRefused, message))
             }
             Question::UserByLogin { resolver, login } => Answer::User(
-                user_where(&resolver.spec, &|user| user.matches_login(login)).map(|u| u.entry.clone()),
+                find_user(&resolver.spec, &|user| user.matches_login(login)).map(|u| u.entry.clone()),
             ),
             Question::UserById { resolver, user_id } => Answer::User(
-                user_where(&resolver.spec, &|user| user.entry.user_id == *user_id).map(|u| u.entry.clone()),
+                find_user(&resolver.spec, &|user| user.entry.user_id == *user_id).map(|u| u.entry.clone()),
             ),
             Question::CheckPassword { resolver, user_id, password } => Answer::Verdict(
-                user_where(&resolver.spec, &|user| user.entry.user_id == *user_id)
+                find_user(&resolver.spec, &|user| user.entry.user_id == *user_id)
                     .is_some_and(|user| user.password == password.expose()),
             ),
             Question::PasswordFingerprint { resolver, user_id } => {
-                let user = user_where(&resolver.spec, &|user| user.entry.user_id == *user_id);
+                let user = find_user(&resolver.spec, &|user| user.entry.user_id == *user_id);
                 Answer::Hash(SecretText::new(
                     user.map_or(String::new(), |user| format!("of {}", user.password)),
                 ))

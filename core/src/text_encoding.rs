@@ -78,7 +78,7 @@ mod tests {
 
     const TEXT: &str = "A1,Müller\nA2,Größe\n";
 
-    fn bytes_of(text: &str, encoding: &'static Encoding) -> Vec<u8> {
+    fn encode(text: &str, encoding: &'static Encoding) -> Vec<u8> {
         encoding.encode(text).0.into_owned()
     }
 
@@ -128,9 +128,9 @@ mod tests {
             ("version='1.0' encoding = 'windows-1252' ?", encoding_rs::WINDOWS_1252),
         ] {
             let text = format!("<?xml {declaration}>\n<a>Größe</a>");
-            assert_eq!(decode_text(bytes_of(&text, encoding), ""), Ok(text));
+            assert_eq!(decode_text(encode(&text, encoding), ""), Ok(text));
         }
-        let undeclared = bytes_of("<?xml version=\"1.0\"?>\n<a>Größe</a>", encoding_rs::WINDOWS_1252);
+        let undeclared = encode("<?xml version=\"1.0\"?>\n<a>Größe</a>", encoding_rs::WINDOWS_1252);
         assert_eq!(decode_text(undeclared, ""), Err(EncodingError::NotUtf8(2)));
     }
 }

@@ -197,14 +197,14 @@ pub trait TokenRules: Sync {
     }
 
     /// Returns true if the device has registered its key. Until then, the token cannot be used even if it is enabled.
-    fn is_connected(&self, info: &TokenInfo) -> bool {
+    fn has_paired_device(&self, info: &TokenInfo) -> bool {
         let _ = info;
         true
     }
 
     /// Returns LinOTP's name for the pairing state, or `None` once pairing is complete.
     fn pending_state<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
-        (!self.is_connected(info)).then_some("unpaired")
+        (!self.has_paired_device(info)).then_some("unpaired")
     }
 
     /// Returns the number of unused codes, for types with a code list.

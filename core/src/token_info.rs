@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_read_leniently() {
+    fn parses_numbers_leniently() {
         let error = InvalidTokenInfo { key: "k", expected: "a number" };
         for (value, expected) in [
             (InfoValue::Integer(30), Ok(Some(30))),

@@ -24,11 +24,11 @@ impl<'a> UrlParts<'a> {
         let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
         let authority = rest.get(..end)?;
         // Also find passwords that contain an unescaped slash, which would normally end the URL's authority.
-        let is_cut = || {
+        let extended_authority = || {
             let (_, port) = authority.rsplit_once(':')?;
             (!port.bytes().all(|byte| byte.is_ascii_digit()) && !port.ends_with(']')).then_some(rest)
         };
-        let at = authority.rfind('@').or_else(|| is_cut()?.rfind('@'))?;
+        let at = authority.rfind('@').or_else(|| extended_authority()?.rfind('@'))?;
         let (login, after_login) = rest.split_at_checked(at)?;
         let (user, password) = login.split_once(':').map_or((login, None), |(user, word)| (user, Some(word)));
         Some(Self { before: url.get(..begin + user.len())?, password, after: after_login })

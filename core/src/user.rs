@@ -78,8 +78,8 @@ impl RealmName {
     /// Trims and lowercases a realm name and replaces spaces with `-`. The result must match `[a-z0-9_.-]+`.
     pub fn parse(text: &str) -> Result<Self, InvalidName> {
         let name = text.trim().to_lowercase().replace(' ', "-");
-        let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
-        if name.is_empty() || !name.chars().all(legal) {
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
+        if name.is_empty() || !name.chars().all(is_allowed) {
             return Err(InvalidName { kind: "realm name", rule: "letters, digits, '_', '-' and '.'" });
         }
         Ok(Self(name.into()))
@@ -89,8 +89,8 @@ impl RealmName {
     #[must_use]
     pub fn normalized(text: &str) -> Self {
         let text = text.trim();
-        let is_folded = text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
-        Self(if is_folded { text.into() } else { text.to_lowercase().into() })
+        let is_lowercase = text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
+        Self(if is_lowercase { text.into() } else { text.to_lowercase().into() })
     }
 }
 

@@ -26,13 +26,13 @@ pub fn is_garbled(text: &str) -> bool {
 
 /// Returns the NFC form.
 #[must_use]
-pub fn composed(text: &str) -> Cow<'_, str> {
+pub fn to_nfc(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc(text) { text.into() } else { text.nfc().collect::<String>().into() }
 }
 
 /// Returns the NFD form.
 #[must_use]
-pub fn decomposed(text: &str) -> Cow<'_, str> {
+pub fn to_nfd(text: &str) -> Cow<'_, str> {
     if text.is_ascii() { text.into() } else { text.nfd().collect::<String>().into() }
 }
 
@@ -49,9 +49,9 @@ pub fn unicode_forms(text: &str) -> Vec<Zeroizing<String>> {
         return vec![original()];
     }
     // Normalization expands a string at most threefold.
-    let collect_secret = |letters: &mut dyn Iterator<Item = char>| {
+    let collect_secret = |chars: &mut dyn Iterator<Item = char>| {
         let mut spelling = Zeroizing::new(String::with_capacity(text.len().saturating_mul(3)));
-        spelling.extend(letters);
+        spelling.extend(chars);
         spelling
     };
     let mut all = vec![collect_secret(&mut text.nfc())];
@@ -95,8 +95,8 @@ mod tests {
         let forms_of =
             |text: &str| unicode_forms(text).iter().map(|text| text.to_string()).collect::<Vec<_>>();
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
-        assert_eq!(composed(two), one);
-        assert_eq!(composed(one), one);
+        assert_eq!(to_nfc(two), one);
+        assert_eq!(to_nfc(one), one);
         assert_eq!(forms_of("muller"), ["muller"]);
         assert_eq!(forms_of("€"), ["€"]);
         assert_eq!(forms_of(one), [one, two]);

@@ -28,7 +28,7 @@ use crate::run::RunError;
 pub use tessera_raft::history::SearchResult;
 
 /// Long-lived search results with more rows than this (about 1 MB of row numbers) require a permit.
-const LONG_LIST_ROWS: u64 = 100_000;
+const LARGE_RESULT_ROWS: u64 = 100_000;
 /// The audit actions for backups from the CLI and from the admin UI.
 const BACKUP_ACTIONS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 
@@ -191,10 +191,10 @@ impl AuditLogReader {
     /// # Errors
     /// [`RunError::Busy`] if no permit becomes available within a few seconds.
     pub async fn list(&self, query: Query) -> Result<(SearchResult, ListPermits), SearchError> {
-        let capped_query = Query { take: query.take.min(LONG_LIST_ROWS), ..query.clone() };
+        let capped_query = Query { take: query.take.min(LARGE_RESULT_ROWS), ..query.clone() };
         let found = self.search(capped_query).await?;
-        if query.take <= LONG_LIST_ROWS
-            || u64::try_from(found.numbers.len()).is_ok_and(|count| count < LONG_LIST_ROWS)
+        if query.take <= LARGE_RESULT_ROWS
+            || u64::try_from(found.numbers.len()).is_ok_and(|count| count < LARGE_RESULT_ROWS)
         {
             return Ok((found, ListPermits::default()));
         }

@@ -69,12 +69,12 @@ pub(crate) async fn enforce(node: Node) {
 ///
 /// The log is capped at the number of rows it had when space ran low, or at one million if that is higher. It then
 /// stops growing on disk, because sled reuses the space freed by removed rows.
-fn low_disk_row_limit(node: &Node, before: Option<u64>) -> Option<u64> {
+fn low_disk_row_limit(node: &Node, previous: Option<u64>) -> Option<u64> {
     let space = node.store().disk_space().filter(DiskSpace::is_low)?;
     let state = node.store().view();
     let rows = state.history().number.saturating_sub(state.history_anchor().number);
-    let max_rows = before.unwrap_or_else(|| row_limit(space, rows));
-    if before.is_none() {
+    let max_rows = previous.unwrap_or_else(|| row_limit(space, rows));
+    if previous.is_none() {
         tracing::warn!(
             free_bytes = space.free,
             rows = max_rows,
@@ -111,7 +111,7 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
     };
     node.store().flush_history().await?;
     let (head, now, history) = (state.history().number, node.store().now(), node.store().history());
-    let find_last = move || last_to_remove(&history, Limits { retention, removed, head, now });
+    let find_last = move || last_to_remove(&history, TrimLimits { retention, removed, head, now });
     let Some(last) = tokio::task::spawn_blocking(find_last).await.map_err(|_| RetentionError::Stopping)??
     else {
         return Ok(0);
@@ -129,7 +129,7 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
 
 /// The inputs that determine which rows are removed.
 #[derive(Clone, Copy, Debug)]
-struct Limits {
+struct TrimLimits {
     retention: AuditRetention,
     /// The last row removed and the time of its removal.
     removed: Option<(u64, UnixMillis)>,
@@ -138,7 +138,7 @@ struct Limits {
     now: UnixMillis,
 }
 
-impl Limits {
+impl TrimLimits {
     fn anchor(&self) -> u64 {
         self.removed.map_or(0, |(number, _)| number)
     }
@@ -160,7 +160,10 @@ impl Limits {
 }
 
 /// Returns the last row to remove, with its hash from the recomputed chain.
-fn last_to_remove(history: &HistoryReader, limits: Limits) -> Result<Option<HistoryHead>, RetentionError> {
+fn last_to_remove(
+    history: &HistoryReader,
+    limits: TrimLimits,
+) -> Result<Option<HistoryHead>, RetentionError> {
     let by_age = match limits.age_cutoff() {
         Some(oldest) => last_before(history, limits.anchor(), limits.head, oldest, limits.now)?,
         None => None,
@@ -181,7 +184,7 @@ fn last_before(
     history: &HistoryReader,
     anchor: u64,
     head: u64,
-    oldest: UnixMillis,
+    cutoff: UnixMillis,
     now: UnixMillis,
 ) -> Result<Option<u64>, RetentionError> {
     let (mut last, mut old) = (anchor, anchor);
@@ -197,12 +200,12 @@ fn last_before(
                 HistoryRow::Report(row) => row.at,
                 HistoryRow::Seal(row) => row.at,
             };
-            if (oldest..=now).contains(&at) {
+            if (cutoff..=now).contains(&at) {
                 return Ok((old > anchor).then_some(old));
             }
             last = row.number;
             // A row with a timestamp in the future is removed together with the old rows that follow it.
-            if at < oldest {
+            if at < cutoff {
                 old = last;
             }
         }
@@ -214,8 +217,8 @@ fn last_before(
 mod tests {
     use super::*;
 
-    fn limits(days: Option<u64>, rows: Option<u64>, removed: Option<(u64, u64)>) -> Limits {
-        Limits {
+    fn limits(days: Option<u64>, rows: Option<u64>, removed: Option<(u64, u64)>) -> TrimLimits {
+        TrimLimits {
             retention: AuditRetention { days, rows },
             removed: removed.map(|(number, at)| (number, UnixMillis(at))),
             head: 1000,

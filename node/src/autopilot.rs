@@ -103,13 +103,13 @@ fn leader_zone(node: &Node) -> Option<String> {
 fn read_settings(node: &Node) -> AutopilotSettings {
     let configuration = node.configuration();
     let settings = &configuration.settings;
-    let dead = settings.seconds("autopilot.remove_dead_after", 0);
+    let dead_secs = settings.seconds("autopilot.remove_dead_after", 0);
     let voters_min = settings.number("autopilot.voters_min", VOTERS_MIN);
     AutopilotSettings {
         promote_after: Duration::from_secs(
             settings.seconds("autopilot.promote_after", PROMOTE_AFTER_SECONDS),
         ),
-        remove_dead_after: (dead > 0).then(|| Duration::from_secs(dead)),
+        remove_dead_after: (dead_secs > 0).then(|| Duration::from_secs(dead_secs)),
         voters_min: usize::try_from(voters_min).unwrap_or(usize::MAX),
     }
 }
@@ -160,10 +160,10 @@ pub struct Members {
 impl Members {
     /// Like [`Node::may_remove`], but uses the statuses already collected.
     pub fn may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
-        let counts = |(status, condition): &&(NodeStatus, MembershipState)| {
+        let is_voter = |(status, condition): &&(NodeStatus, MembershipState)| {
             status.voter && (status.id == node || !matches!(condition, MembershipState::Leaving(_)))
         };
-        let voters = self.nodes.iter().filter(counts).map(|(status, _)| status.id).collect();
+        let voters = self.nodes.iter().filter(is_voter).map(|(status, _)| status.id).collect();
         let live = self.nodes.iter().filter(|(status, _)| status.is_live()).map(|(status, _)| status.id);
         plan::check_removal(&voters, &live.collect(), node)
     }
@@ -173,8 +173,8 @@ impl Node {
     /// Returns the members, querying each for its status with a one-second timeout.
     pub async fn members(&self) -> Members {
         let record = nodes(&*self.store().view());
-        let answers = self.store().cluster_status().await;
-        let (voters, live) = voters_and_live(&answers);
+        let statuses = self.store().cluster_status().await;
+        let (voters, live) = voter_and_live_ids(&statuses);
         let listed = |requested: fn(&NodeEntry) -> bool| {
             record.nodes.iter().filter(|(_, entry)| requested(entry)).map(|(id, _)| *id).collect()
         };
@@ -182,8 +182,8 @@ impl Node {
             expected: listed(|entry| matches!(entry, NodeEntry::Expected)),
             invited: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
             tolerates: plan::failure_tolerance(&voters, &live),
-            zone_warnings: zone_warnings::warnings(&answers, leader_zone(self).as_deref()),
-            nodes: answers
+            zone_warnings: zone_warnings::warnings(&statuses, leader_zone(self).as_deref()),
+            nodes: statuses
                 .into_iter()
                 .map(|status| {
                     let condition = membership_state(&record, &voters, &live, &status);
@@ -200,10 +200,12 @@ impl Node {
     pub async fn may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
         let record = nodes(&*self.store().view());
         let answers = self.store().cluster_status().await;
-        let (mut voters, live) = voters_and_live(&answers);
+        let (mut voters, live) = voter_and_live_ids(&answers);
         if !record.nodes.contains_key(&node) {
             let known = format_id_list(answers.iter().map(|status| status.id));
-            return Err(ChangeRefused(format!("cannot remove unknown node {node}; current members: {known}")));
+            return Err(ChangeRefused(format!(
+                "cannot remove unknown node {node}; current members: {known}"
+            )));
         }
         // Nodes already being removed no longer count.
         voters.retain(|id| *id == node || matches!(record.nodes.get(id), Some(NodeEntry::Member(_))));
@@ -213,7 +215,7 @@ impl Node {
     /// Checks that leadership can be transferred to the node.
     pub async fn may_lead(&self, node: u64) -> Result<(), ChangeRefused> {
         let answers = self.store().cluster_status().await;
-        let (voters, live) = voters_and_live(&answers);
+        let (voters, live) = voter_and_live_ids(&answers);
         if !voters.contains(&node) {
             let known = format_id_list(voters.iter().copied());
             return Err(ChangeRefused(format!(
@@ -230,9 +232,9 @@ impl Node {
 }
 
 /// Returns the voters, and the members that are reachable and able to write.
-fn voters_and_live(answers: &[NodeStatus]) -> (BTreeSet<u64>, BTreeSet<u64>) {
-    let voters = answers.iter().filter(|status| status.voter).map(|status| status.id).collect();
-    let live = answers.iter().filter(|status| status.is_live()).map(|status| status.id).collect();
+fn voter_and_live_ids(statuses: &[NodeStatus]) -> (BTreeSet<u64>, BTreeSet<u64>) {
+    let voters = statuses.iter().filter(|status| status.voter).map(|status| status.id).collect();
+    let live = statuses.iter().filter(|status| status.is_live()).map(|status| status.id).collect();
     (voters, live)
 }
 
@@ -254,4 +256,4 @@ fn membership_state(
 }
 
 /// Maps each member to the time at which a condition became true.
-type SinceByNode = BTreeMap<u64, Instant>;
+type NodeTimestamps = BTreeMap<u64, Instant>;

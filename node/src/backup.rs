@@ -31,7 +31,7 @@ pub use stream::{BackupStream, StartBackupError};
 
 use crate::file;
 use crate::keys::{ClusterKeys, KeyFileError, KeyLineProblem};
-use container::{Decryptor, Sealer};
+use container::{Decryptor, Encryptor};
 
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
 
@@ -55,9 +55,7 @@ pub enum BackupError {
         source: ArchiveError,
     },
     /// The cluster key cannot be included in a backup that is protected only by a passphrase.
-    #[error(
-        "to include the cluster key, encrypt the backup with a backup key file instead of a passphrase"
-    )]
+    #[error("to include the cluster key, encrypt the backup with a backup key file instead of a passphrase")]
     KeyUnderPassphrase,
     /// The included key file cannot be read.
     #[error("the cluster key file in the backup is corrupt at line {line}: {problem}")]
@@ -105,7 +103,7 @@ fn archive_error(path: &Path) -> impl Fn(ArchiveError) -> BackupError {
 pub struct BackupWriter {
     path: PathBuf,
     temp_path: PathBuf,
-    sealer: Sealer<BufWriter<File>>,
+    sealer: Encryptor<BufWriter<File>>,
 }
 
 impl BackupWriter {
@@ -113,11 +111,11 @@ impl BackupWriter {
     ///
     /// # Errors
     /// Also fails if `include` is given and the secret is only a passphrase.
-    pub fn create(path: &Path, secret: &BackupSecret, include: Option<&Path>) -> Result<Self, BackupError> {
-        if include.is_some() && !secret.is_random() {
+    pub fn create(path: &Path, secret: &BackupSecret, key_file: Option<&Path>) -> Result<Self, BackupError> {
+        if key_file.is_some() && !secret.is_key_file() {
             return Err(BackupError::KeyUnderPassphrase);
         }
-        let keys = match include {
+        let keys = match key_file {
             Some(path) => ClusterKeys::load(path)?.text(),
             None => Zeroizing::new(String::new()),
         };
@@ -128,7 +126,7 @@ impl BackupWriter {
         temp_path.push(".part");
         let temp_path = PathBuf::from(temp_path);
         let out = file::create_private(&temp_path).map_err(io_error("write", &temp_path))?;
-        let result = Sealer::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
+        let result = Encryptor::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
         let sealer = result.inspect_err(|_| {
             // Ignore a failed cleanup, because the original error is the one to report.
             let _ = std::fs::remove_file(&temp_path);
@@ -165,8 +163,8 @@ impl BackupWriter {
         if result.is_ok()
             && let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty())
         {
-            let synced = File::open(dir).and_then(|dir| dir.sync_all());
-            synced.map_err(io_error("sync", dir))?;
+            let sync_result = File::open(dir).and_then(|dir| dir.sync_all());
+            sync_result.map_err(io_error("sync", dir))?;
         }
         result
     }
@@ -199,8 +197,8 @@ struct OpenBackup {
 
 fn open(path: &Path, secret: &BackupSecret) -> Result<OpenBackup, BackupError> {
     let file = File::open(path).map_err(io_error("read", path))?;
-    let opener = Decryptor::begin(BufReader::new(file), secret).map_err(container_error(path))?;
-    let mut input = BufReader::with_capacity(64 * 1024, opener);
+    let decryptor = Decryptor::begin(BufReader::new(file), secret).map_err(container_error(path))?;
+    let mut input = BufReader::with_capacity(64 * 1024, decryptor);
     let failed = |source| archive_error(path)(ArchiveError::Io { action: "read", source });
     let mut length = [0; 4];
     input.read_exact(&mut length).map_err(failed)?;

@@ -23,7 +23,7 @@ pub use self::sections::{
     MemberConfig, NodeSection, SessionSection, TimingProfile,
 };
 use self::values::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
-pub use self::values::{Origin, Problem, environment_name};
+pub use self::values::{Origin, Problem, env_var_name};
 use crate::file;
 use crate::tls::TlsFiles;
 
@@ -188,7 +188,7 @@ impl NodeConfig {
             cluster,
             http,
         };
-        config.complete_members(&mut reader);
+        config.fill_in_members(&mut reader);
         let problems = reader.finish();
         if problems.is_empty() { Ok(config) } else { Err(problems) }
     }
@@ -215,7 +215,7 @@ impl NodeConfig {
     }
 
     /// Checks the member list against this node's settings. An empty list defaults to just this node.
-    fn complete_members(&mut self, reader: &mut Reader<'_>) {
+    fn fill_in_members(&mut self, reader: &mut Reader<'_>) {
         if self.members.is_empty() {
             self.members.push(MemberConfig {
                 id: self.node.id,
@@ -287,9 +287,9 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
             TimingProfile::Lan
         }
     };
-    let commit_timeout_ms = reader.take_within("cluster.commit_timeout_ms", COMMIT_TIMEOUT_MS);
-    let snapshot_transactions = reader.take_within("cluster.snapshot_transactions", 1_000..=1_000_000_000);
-    let checkpoint_seconds = reader.take_within("cluster.checkpoint_seconds", 1..=86_400);
+    let commit_timeout_ms = reader.take_in_range("cluster.commit_timeout_ms", COMMIT_TIMEOUT_MS);
+    let snapshot_transactions = reader.take_in_range("cluster.snapshot_transactions", 1_000..=1_000_000_000);
+    let checkpoint_seconds = reader.take_in_range("cluster.checkpoint_seconds", 1..=86_400);
     ClusterSection {
         id: id.to_ascii_lowercase(),
         listen: reader.take("cluster.listen").unwrap_or_else(|| wildcard_address(7580)),
@@ -306,9 +306,9 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
         timing,
         commit_timeout: Duration::from_millis(commit_timeout_ms.unwrap_or(5000)),
         snapshot_transactions: snapshot_transactions.unwrap_or(200_000),
-        snapshot_log_bytes: reader.take_within("cluster.snapshot_log_mib", 1..=65_536_u64).unwrap_or(64)
+        snapshot_log_bytes: reader.take_in_range("cluster.snapshot_log_mib", 1..=65_536_u64).unwrap_or(64)
             * MIB,
-        threads: reader.take_within("cluster.threads", 1..=64).unwrap_or(1),
+        threads: reader.take_in_range("cluster.threads", 1..=64).unwrap_or(1),
         checkpoint_interval: Duration::from_secs(checkpoint_seconds.unwrap_or(300)),
     }
 }
@@ -389,8 +389,8 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         tls,
         trusted_proxies,
         proxy_protocol,
-        threads: reader.take_within("http.threads", 0..=1024).unwrap_or(0),
-        drain: Duration::from_secs(reader.take_within("http.drain_seconds", 0..=600).unwrap_or(3)),
+        threads: reader.take_in_range("http.threads", 0..=1024).unwrap_or(0),
+        drain: Duration::from_secs(reader.take_in_range("http.drain_seconds", 0..=600).unwrap_or(3)),
         disabled_controllers,
         compatibility: read_compatibility(reader),
         selfservice_dir: reader.take_path("http.selfservice_dir"),
@@ -430,7 +430,7 @@ fn is_network(text: &str) -> bool {
 fn read_session(reader: &mut Reader<'_>) -> SessionSection {
     const YEAR: u64 = 31_536_000;
     let default = SessionSection::default();
-    let mut seconds = |key, limits, default: u64| reader.take_within(key, limits).unwrap_or(default);
+    let mut seconds = |key, limits, default: u64| reader.take_in_range(key, limits).unwrap_or(default);
     let session = SessionSection {
         lifetime_seconds: seconds("session.lifetime_seconds", 0..=YEAR, default.lifetime_seconds),
         max_lifetime_seconds: seconds(
@@ -449,7 +449,7 @@ fn read_session(reader: &mut Reader<'_>) -> SessionSection {
 
 fn read_limits(reader: &mut Reader<'_>) -> LimitsSection {
     let default = LimitsSection::default();
-    let mut rate = |key| reader.take_within(key, 0..=1_000_000);
+    let mut rate = |key| reader.take_in_range(key, 0..=1_000_000);
     LimitsSection {
         client_refusals: rate("limits.client_refusals").unwrap_or(default.client_refusals),
         user_refusals: rate("limits.user_refusals").unwrap_or(default.user_refusals),

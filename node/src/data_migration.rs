@@ -94,10 +94,10 @@ async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
 
 async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
     let state = node.store().barrier().await.map_err(RunError::from)?;
-    let found = spawn_blocking(move || upgrade::multi_realm_tokens(&*state)).await?;
+    let candidates = spawn_blocking(move || upgrade::multi_realm_tokens(&*state)).await?;
     let mut counts = RealmFixCounts::default();
-    if !found.is_empty() {
-        let evidence = collect_evidence(node, RealmEvidence::for_tokens(found)).await?;
+    if !candidates.is_empty() {
+        let evidence = collect_evidence(node, RealmEvidence::for_tokens(candidates)).await?;
         for tokens in evidence.tokens().chunks(BATCH_SIZE) {
             if !node.is_leader() {
                 return Err(MigrationError::NotLeader);
@@ -128,7 +128,7 @@ async fn collect_evidence(node: &Node, mut evidence: RealmEvidence) -> Result<Re
     let mut numbers = Vec::new();
     for filter in [
         condition(Column::Action, &upgrade::REALM_ACTIONS),
-        condition(Column::ActionDetail, &upgrade::ASSIGNING_LOGIN_PATTERNS),
+        condition(Column::ActionDetail, &upgrade::AUTO_ASSIGN_PATTERNS),
     ] {
         let query = Query { conditions: vec![filter], ..Query::default() };
         numbers.extend(audit_log.search(query).await?.numbers);

@@ -78,7 +78,7 @@ fn io_error<'a>(action: &'static str, path: &'a Path) -> impl Fn(io::Error) -> F
 /// Reads a file of at most `limit` bytes.
 pub fn read(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let file = File::open(path).map_err(io_error("read", path))?;
-    read_open(file, path, limit)
+    read_limited(file, path, limit)
 }
 
 /// Reads a file, and fails unless only its owner can access it. If root owns the file and this process is not root,
@@ -90,7 +90,7 @@ pub fn read_secret(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileEr
     if mode & forbidden_bits(metadata.uid(), rustix::process::geteuid().as_raw()) != 0 {
         return Err(FileError::Exposed { path: path.to_owned(), mode });
     }
-    read_open(file, path, limit)
+    read_limited(file, path, limit)
 }
 
 /// Returns the access bits that a secret file must not have.
@@ -98,7 +98,7 @@ const fn forbidden_bits(owner: u32, reader: u32) -> u32 {
     if owner == 0 && reader != 0 { FORBIDDEN_IF_ROOT_OWNED } else { GROUP_OTHER_ACCESS }
 }
 
-fn read_open(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
+fn read_limited(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let mut content = Zeroizing::new(Vec::new());
     let mut bounded = file.take(limit.saturating_add(1));
     bounded.read_to_end(&mut content).map_err(io_error("read", path))?;

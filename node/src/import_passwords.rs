@@ -62,9 +62,9 @@ pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), Pass
         }
     }
     let current_size = serialize_users(users)?.len();
-    let is_hashed = |user: &&ManagedUser| is_plain && !is_placeholder(&user.password);
+    let needs_hash = |user: &&ManagedUser| is_plain && !is_placeholder(&user.password);
     let more: usize =
-        users.iter().filter(is_hashed).map(|user| HASH_BYTES.saturating_sub(user.password.len())).sum();
+        users.iter().filter(needs_hash).map(|user| HASH_BYTES.saturating_sub(user.password.len())).sum();
     if current_size + more > STORED_BYTES_MAX {
         Err(TooManyUsers(current_size + more).into())
     } else {
@@ -97,11 +97,11 @@ impl Node {
         let stored = definition.and_then(|known| stored_users(known, resolver, &self.keyring()).ok());
         let stored = stored.unwrap_or_default();
         let mut random = Random::new(&entropy::bytes()?);
-        let hashing = tokio::task::spawn_blocking(move || {
+        let task = tokio::task::spawn_blocking(move || {
             let stored = stored.iter().map(|user| (user.userid.as_str(), user)).collect();
             users.into_iter().map(|user| hash_user_password(user, &stored, &mut random, dry_run)).collect()
         });
-        hashing.await?
+        task.await?
     }
 }
 

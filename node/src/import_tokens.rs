@@ -25,7 +25,7 @@ use crate::run::RunError;
 /// Tokens per transaction. Small enough not to delay logins noticeably.
 const BATCH_SIZE: usize = 200;
 /// Batch size for files with token owners, all of whom must be resolved within one request timeout.
-const BATCH_WITH_OWNERS: usize = 50;
+const OWNED_BATCH_SIZE: usize = 50;
 /// How long a batch is retried. A leader change takes about a second.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(45);
 const RETRY_DELAY: Duration = Duration::from_millis(200);
@@ -52,7 +52,7 @@ impl ImportJob {
     fn batch_size(&self) -> usize {
         let has_owner =
             |row: &Row| row.token.assignment.as_ref().is_some_and(|assignment| assignment.user.is_some());
-        if self.rows.iter().any(has_owner) { BATCH_WITH_OWNERS } else { BATCH_SIZE }
+        if self.rows.iter().any(has_owner) { OWNED_BATCH_SIZE } else { BATCH_SIZE }
     }
 
     /// Returns a batch request with no rows yet.
@@ -150,8 +150,8 @@ impl Node {
     ) -> Result<Option<ImportError>, ImportJobError> {
         let mut first = None;
         let mut on_batch = |reports: Vec<RowReport>| {
-            for RowReport { line: place, outcome: fate, .. } in reports {
-                if let ImportOutcome::Failed(problem) = fate {
+            for RowReport { line: place, outcome, .. } in reports {
+                if let ImportOutcome::Failed(problem) = outcome {
                     first.get_or_insert(ImportError { line_number: place, problem });
                 }
             }
@@ -167,15 +167,15 @@ impl Node {
         caller: &Caller,
         report: BatchCallback<'_>,
     ) -> Result<(), ImportJobError> {
-        let mut before = Arc::new(AddedTokens::default());
+        let mut added_earlier = Arc::new(AddedTokens::default());
         for rows in batches {
             if self.readiness() == Err(NotReady::Stopping) {
                 return Err(RunError::Unavailable.into());
             }
-            let batch = ImportBatch { rows, added_earlier: Arc::clone(&before), ..request.clone() };
+            let batch = ImportBatch { rows, added_earlier: Arc::clone(&added_earlier), ..request.clone() };
             let done = self.run_batch_with_retry(batch, caller).await?;
             if request.dry_run {
-                Arc::make_mut(&mut before).extend(done.added);
+                Arc::make_mut(&mut added_earlier).extend(done.added);
             }
             report(done.rows);
             // Yield explicitly: a batch with nothing to commit never awaits and could block the only request thread.

@@ -91,20 +91,20 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
     let start = Instant::now();
     let mut last_logged = String::new();
     while !node.store().is_admitted() {
-        let intent = match JoinOptions::read(node.config()) {
-            Ok(intent) => intent,
+        let options = match JoinOptions::read(node.config()) {
+            Ok(options) => options,
             Err(problem) => return node.fail(Fatal::NotAdmitted(problem)),
         };
-        let round = request_join(&node, &intent).await;
-        let should_bootstrap = intent.bootstrap && may_bootstrap(&node, &intent, &round, start);
-        match round {
-            JoinOutcome::Refused(reason) => return stop_rejected(&node, reason),
+        let outcome = request_join(&node, &options).await;
+        let should_bootstrap = options.bootstrap && may_bootstrap(&node, &options, &outcome, start);
+        match outcome {
+            JoinOutcome::Refused(reason) => return stop_on_rejection(&node, reason),
             // Check for configured peers, because the cluster also contacts a node that is joining normally.
             JoinOutcome::NoCluster | JoinOutcome::Unreachable
-                if (intent.bootstrap || intent.peers.is_empty())
+                if (options.bootstrap || options.peers.is_empty())
                     && node.store().is_claimed_by_other_cluster() =>
             {
-                return stop_rejected(&node, wiped_node_message(node.config().node.id));
+                return stop_on_rejection(&node, wiped_node_message(node.config().node.id));
             }
             _ if should_bootstrap => {
                 tracing::info!(node.id = node.config().node.id, "creating a new cluster");
@@ -116,7 +116,7 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
                 tracing::info!(node.id = node.config().node.id, "admitted to the cluster");
             }
             JoinOutcome::NoCluster | JoinOutcome::Unreachable | JoinOutcome::Wait => {
-                let text = waiting_message(&intent, &round);
+                let text = waiting_message(&options, &outcome);
                 if text != last_logged {
                     tracing::info!("{text}");
                     last_logged = text;
@@ -132,11 +132,11 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
 }
 
 /// Returns true if no cluster exists, as far as this node can tell.
-fn may_bootstrap(node: &Node, intent: &JoinOptions, round: &JoinOutcome, start: Instant) -> bool {
+fn may_bootstrap(node: &Node, options: &JoinOptions, outcome: &JoinOutcome, start: Instant) -> bool {
     // No other node can know the address of a node that listens on an ephemeral port.
     let unknown = node.config().cluster.listen.port() == 0;
-    match round {
-        JoinOutcome::NoCluster if !intent.peers.is_empty() => true,
+    match outcome {
+        JoinOutcome::NoCluster if !options.peers.is_empty() => true,
         JoinOutcome::NoCluster => unknown || start.elapsed() >= LISTEN_PERIOD,
         JoinOutcome::Unreachable => start.elapsed() >= BOOTSTRAP_PEER_TIMEOUT,
         JoinOutcome::Admitted | JoinOutcome::Refused(_) | JoinOutcome::Wait => false,
@@ -152,7 +152,7 @@ fn wiped_node_message(id: u64) -> String {
 }
 
 /// Stops the node, and saves the reason in the data directory for `tessera cluster join`.
-fn stop_rejected(node: &Node, reason: String) {
+fn stop_on_rejection(node: &Node, reason: String) {
     if let Err(error) = start_request::record_refusal(&node.config().node.data_dir, Some(&reason)) {
         tracing::debug!(error = %error, "failed to save the rejection reason");
     }
@@ -161,13 +161,13 @@ fn stop_rejected(node: &Node, reason: String) {
     node.fail(fatal);
 }
 
-fn waiting_message(intent: &JoinOptions, round: &JoinOutcome) -> String {
-    if intent.peers.is_empty() {
+fn waiting_message(options: &JoinOptions, outcome: &JoinOutcome) -> String {
+    if options.peers.is_empty() {
         return "waiting for `tessera cluster init` or `tessera cluster join`: no other node is configured"
             .to_owned();
     }
-    let peers: Vec<&str> = intent.peers.iter().map(String::as_str).collect();
-    match round {
+    let peers: Vec<&str> = options.peers.iter().map(String::as_str).collect();
+    match outcome {
         JoinOutcome::Wait => "the cluster cannot admit this node yet; waiting".to_owned(),
         JoinOutcome::Admitted
         | JoinOutcome::Refused(_)
@@ -179,10 +179,10 @@ fn waiting_message(intent: &JoinOptions, round: &JoinOutcome) -> String {
 }
 
 /// Sends a join request to each peer until one gives a definite answer.
-async fn request_join(node: &Node, intent: &JoinOptions) -> JoinOutcome {
+async fn request_join(node: &Node, options: &JoinOptions) -> JoinOutcome {
     let mut round = JoinOutcome::NoCluster;
-    for peer in &intent.peers {
-        match node.store().request_join(peer, intent.token.clone()).await {
+    for peer in &options.peers {
+        match node.store().request_join(peer, options.token.clone()).await {
             JoinResponse::Admitted(genesis) => {
                 return match node.store().admit(genesis).await {
                     Ok(()) => JoinOutcome::Admitted,
@@ -221,11 +221,12 @@ async fn complete_bootstrap(node: &Node) {
     }
     let own = node.config().node.id;
     let others = node.config().members.iter().map(|member| member.id).filter(|id| *id != own);
-    let found = InitNodeRegistry { bootstrap_node: own_registration(node), expected: others.collect() };
+    let init_registry =
+        InitNodeRegistry { bootstrap_node: own_registration(node), expected: others.collect() };
     let caller = Caller { action: "bootstrap".to_owned(), ..Caller::default() };
     // Write the node list first, so that the other nodes can start joining.
     while nodes(&*node.store().view()) == <_>::default() {
-        if let Err(error) = node.run(found.clone(), caller.clone()).await {
+        if let Err(error) = node.run(init_registry.clone(), caller.clone()).await {
             tracing::debug!(error = %error, "the cluster is not available yet");
             sleep(RETRY_DELAY).await;
         }
@@ -310,10 +311,10 @@ async fn decide(node: &Node, request: &JoinRequest) -> JoinDecision {
 /// Marks the data directory as removed once this node is no longer a voter. Until then, the cluster may need its data
 /// to complete the removal.
 pub(crate) fn record_removal(node: &Node) {
-    let (own, store) = (node.config().node.id, node.store());
-    let is_retired = matches!(nodes(&*store.view()).nodes.get(&own), Some(NodeEntry::Retired(_)));
+    let (own_id, store) = (node.config().node.id, node.store());
+    let is_retired = matches!(nodes(&*store.view()).nodes.get(&own_id), Some(NodeEntry::Retired(_)));
     if is_retired
-        && !store.status().voters.contains(&own)
+        && !store.status().voters.contains(&own_id)
         && let Err(error) = start_request::record_removal(&node.config().node.data_dir)
     {
         tracing::warn!(%error, "failed to mark the data directory as removed");
@@ -332,7 +333,7 @@ pub(crate) async fn watch_membership(node: Node) {
         }
         let status = store.status();
         if store.is_founder() && status.members.len() == 1 && store.is_claimed_by_other_cluster() {
-            return stop_rejected(&node, wiped_node_message(own));
+            return stop_on_rejection(&node, wiped_node_message(own));
         }
         if status.leader.is_some() && status.quorum {
             leader_seen_at = Instant::now();

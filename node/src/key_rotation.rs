@@ -23,7 +23,7 @@ const RECHECK_ROUNDS: u32 = 15;
 /// How often the leader checks for secrets to re-encrypt.
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
 /// Retry delay after a pass that could not re-encrypt every secret.
-const RESEAL_RETRY: Duration = Duration::from_secs(30);
+const RESEAL_RETRY_DELAY: Duration = Duration::from_secs(30);
 /// Number of records to re-encrypt at once. Keeps each transaction to a few tens of kilobytes.
 const BATCH_SIZE: usize = 64;
 /// Limit on records collected per scan of the state.
@@ -135,7 +135,7 @@ pub(crate) async fn watch_key_file(node: Node) {
                 if read.removed != missing_ids
                     || (!missing_ids.is_empty() && rounds.is_multiple_of(RECHECK_ROUNDS))
                 {
-                    missing_ids = drop_unneeded(&node, read.removed).await;
+                    missing_ids = drop_unused_keys(&node, read.removed).await;
                 }
                 let text = "ignoring a key in the key file that differs from the loaded key with the same id";
                 if read.has_changed_key { text.to_owned() } else { String::new() }
@@ -151,7 +151,7 @@ pub(crate) async fn watch_key_file(node: Node) {
 }
 
 /// Drops the keys in `removed` that are no longer needed, and returns the ones that must stay in memory.
-async fn drop_unneeded(node: &Node, removed: Vec<KeyId>) -> Vec<KeyId> {
+async fn drop_unused_keys(node: &Node, removed: Vec<KeyId>) -> Vec<KeyId> {
     // Without a barrier, a committed record that still needs the key could be missed.
     let Ok(state) = node.store().barrier().await else { return Vec::new() };
     let needed = spawn_blocking(move || {
@@ -194,7 +194,7 @@ pub(crate) async fn reseal(node: Node) {
                     secrets = left,
                     "failed to re-encrypt some secrets that use an old cluster key"
                 );
-                tokio::time::sleep(RESEAL_RETRY).await;
+                tokio::time::sleep(RESEAL_RETRY_DELAY).await;
             }
             // Leadership was lost or the cluster is unavailable. Retry in the next round.
             None => {}

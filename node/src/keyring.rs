@@ -80,16 +80,16 @@ impl NodeKeys {
     /// Reloads the key file. On error, the keys are unchanged.
     pub(crate) fn reload(&self, path: &Path) -> Result<KeyFileChanges, KeyFileError> {
         let file = ClusterKeys::load(path)?;
-        let mut held = self.loaded();
-        let before: BTreeSet<KeyId> = held.ids().collect();
-        let in_file: BTreeSet<KeyId> = file.ids().collect();
-        let differs = !held.merge(&file);
-        let added: Vec<KeyId> = in_file.difference(&before).copied().collect();
+        let mut loaded = self.loaded();
+        let before: BTreeSet<KeyId> = loaded.ids().collect();
+        let file_ids: BTreeSet<KeyId> = file.ids().collect();
+        let has_changed_key = !loaded.merge(&file);
+        let added: Vec<KeyId> = file_ids.difference(&before).copied().collect();
         self.generation.fetch_add(u64::from(!added.is_empty()), Ordering::Release);
         Ok(KeyFileChanges {
             added,
-            removed: before.difference(&in_file).copied().collect(),
-            has_changed_key: differs,
+            removed: before.difference(&file_ids).copied().collect(),
+            has_changed_key,
         })
     }
 

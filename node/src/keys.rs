@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_removed_unless_it_is_the_last_one() {
+    fn last_remaining_key_cannot_be_removed() {
         let mut keys = ClusterKeys::generate().unwrap();
         assert!(keys.remove(KeyId(1)).is_err(), "the only key must not be removable");
         keys.add().unwrap();
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_others_can_access_is_refused() {
+    fn key_file_with_loose_permissions_is_rejected() {
         for mode in [0o640, 0o604, 0o660, 0o644] {
             let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1}\n"), mode);
             let error = ClusterKeys::load(&path).unwrap_err();

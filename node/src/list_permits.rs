@@ -12,12 +12,12 @@ use tokio::time::timeout;
 const TOKENS_MAX: usize = 1;
 /// Limit on concurrent searches that may return all users of a resolver. Two, so that a user search is not blocked by
 /// one slow client.
-const USERS_MAX: usize = 2;
+const MAX_USER_LISTS: usize = 2;
 /// Maximum number of large audit or report lists that may be built at the same time.
-const HISTORY_MAX: usize = 1;
+const MAX_HISTORY_LISTS: usize = 1;
 /// How long a user list may keep its permit when all permits are taken. Token and audit lists have no time limit,
 /// because the help desk does not depend on them.
-const USERS_TIME_MAX: Duration = Duration::from_secs(300);
+const USER_LIST_TIMEOUT: Duration = Duration::from_secs(300);
 const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// No permit became free within [`ACQUIRE_TIMEOUT`].
@@ -37,8 +37,8 @@ impl Default for ListLimiter {
         let permits = |count| Arc::new(Semaphore::new(count));
         Self {
             tokens: permits(TOKENS_MAX),
-            users: permits(USERS_MAX),
-            history: permits(HISTORY_MAX),
+            users: permits(MAX_USER_LISTS),
+            history: permits(MAX_HISTORY_LISTS),
             acquire_timeout: ACQUIRE_TIMEOUT,
         }
     }
@@ -51,14 +51,15 @@ pub struct ListPermits {
     pub(crate) users: Option<OwnedSemaphorePermit>,
     history: Option<OwnedSemaphorePermit>,
     /// When the `users` permit expires.
-    users_until: Option<Instant>,
+    users_deadline: Option<Instant>,
 }
 
 impl ListPermits {
     /// Returns true if the `users` permit has expired and no other one is free.
     fn must_yield(&self) -> bool {
         let is_last = |permit: &OwnedSemaphorePermit| permit.semaphore().available_permits() == 0;
-        self.users.as_ref().is_some_and(is_last) && self.users_until.is_some_and(|end| Instant::now() > end)
+        self.users.as_ref().is_some_and(is_last)
+            && self.users_deadline.is_some_and(|end| Instant::now() > end)
     }
 
     /// Holds the permits for the lifetime of the iterator. Yields an error once the list has taken too long.
@@ -90,7 +91,7 @@ impl ListLimiter {
             };
             *slot = Some(permit);
             if list == LongList::Users {
-                permits.users_until = Some(Instant::now() + USERS_TIME_MAX);
+                permits.users_deadline = Some(Instant::now() + USER_LIST_TIMEOUT);
             }
         }
         Ok(())
@@ -103,14 +104,16 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn long_list_waits_for_permit_until_timeout() {
-        let mut lists = ListLimiter { acquire_timeout: Duration::from_millis(50), ..ListLimiter::default() };
+        let mut limiter =
+            ListLimiter { acquire_timeout: Duration::from_millis(50), ..ListLimiter::default() };
         let (mut first, mut second) = (ListPermits::default(), ListPermits::default());
-        lists.acquire(LongList::Tokens, &mut first).await.unwrap();
-        lists.acquire(LongList::Tokens, &mut first).await.unwrap();
-        lists.acquire(LongList::Users, &mut second).await.unwrap();
-        assert!(matches!(lists.acquire(LongList::Tokens, &mut second).await, Err(NoPermit)));
-        lists.acquire_timeout = ACQUIRE_TIMEOUT;
-        let (permit, ()) = tokio::join!(lists.acquire(LongList::Tokens, &mut second), async { drop(first) });
+        limiter.acquire(LongList::Tokens, &mut first).await.unwrap();
+        limiter.acquire(LongList::Tokens, &mut first).await.unwrap();
+        limiter.acquire(LongList::Users, &mut second).await.unwrap();
+        assert!(matches!(limiter.acquire(LongList::Tokens, &mut second).await, Err(NoPermit)));
+        limiter.acquire_timeout = ACQUIRE_TIMEOUT;
+        let (permit, ()) =
+            tokio::join!(limiter.acquire(LongList::Tokens, &mut second), async { drop(first) });
         permit.unwrap();
     }
 
@@ -119,7 +122,7 @@ mod tests {
         let lists = ListLimiter::default();
         let (mut permits, mut second) = (ListPermits::default(), ListPermits::default());
         lists.acquire(LongList::Users, &mut permits).await.unwrap();
-        permits.users_until = permits.users_until.unwrap().checked_sub(USERS_TIME_MAX);
+        permits.users_deadline = permits.users_deadline.unwrap().checked_sub(USER_LIST_TIMEOUT);
         let mut slow = permits.hold([1, 2].into_iter());
         assert!(slow.next().unwrap().is_ok(), "another permit is still free");
         lists.acquire(LongList::Users, &mut second).await.unwrap();

@@ -36,8 +36,8 @@ pub struct NodeMetrics {
 #[derive(Clone, Debug)]
 struct HotSeries {
     committed: IntCounter,
-    users_answered: IntCounter,
-    user_seconds: Histogram,
+    user_lookups: IntCounter,
+    lookup_seconds: Histogram,
 }
 
 impl NodeMetrics {
@@ -67,8 +67,8 @@ impl NodeMetrics {
         let metrics = Self {
             hot: HotSeries {
                 committed: requests.with_label_values(&["committed"]),
-                users_answered: questions.with_label_values(&["user_by_login", "answered"]),
-                user_seconds: question_seconds.with_label_values(&["user_by_login"]),
+                user_lookups: questions.with_label_values(&["user_by_login", "answered"]),
+                lookup_seconds: question_seconds.with_label_values(&["user_by_login"]),
             },
             requests,
             conflicts: counter(
@@ -132,8 +132,8 @@ impl NodeMetrics {
     /// Counts a connector call. `answer` is `None` if the request ran out of time.
     pub(crate) fn count_question(&self, question: &Question, answer: Option<&Answer>, elapsed: Duration) {
         if let (Question::UserByLogin { .. }, Some(Answer::User(_))) = (question, answer) {
-            self.hot.users_answered.inc();
-            return self.hot.user_seconds.observe(elapsed.as_secs_f64());
+            self.hot.user_lookups.inc();
+            return self.hot.lookup_seconds.observe(elapsed.as_secs_f64());
         }
         let kind = question_label(question);
         let result = match answer {

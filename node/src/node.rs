@@ -43,7 +43,7 @@ use crate::tls::{self, NodeTls};
 use crate::user_queue::UserQueues;
 
 /// Limit on concurrent audit log searches, which compete with logins for CPU.
-const SEARCHES_MAX: usize = 2;
+const MAX_CONCURRENT_SEARCHES: usize = 2;
 
 /// A running node. Cheap to clone; all clones refer to the same node.
 #[derive(Clone)]
@@ -109,7 +109,7 @@ impl Node {
             leaving: watch::Sender::new(false),
             tasks: Mutex::default(),
             backup_permits: Arc::new(Semaphore::new(1)),
-            search_permits: Arc::new(Semaphore::new(SEARCHES_MAX)),
+            search_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_SEARCHES)),
         };
         Ok(Self { inner: Arc::new(inner) })
     }

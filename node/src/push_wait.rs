@@ -14,7 +14,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Node {
     /// Waits until the challenge is answered or `limit` has elapsed. Returns true if it was confirmed.
-    pub async fn is_confirmed(&self, id: &TransactionId, limit: Duration) -> Result<bool, RunError> {
+    pub async fn wait_confirmed(&self, id: &TransactionId, limit: Duration) -> Result<bool, RunError> {
         let (key, deadline) = (Key::Challenge(id.clone()), Instant::now() + limit);
         // A follower learns of the commit before it applies the transaction, so the challenge may not be here yet.
         let mut state = self.store().barrier().await?;

@@ -52,11 +52,11 @@ const COMMIT_RESERVE: Duration = Duration::from_millis(500);
 /// If fewer than this many questions are pending, a decisive answer triggers a retry without waiting for the rest.
 const EAGER_RETRY_LIMIT: usize = 32;
 /// Timeout for a request that fetches long lists from resolvers, and for each of its questions.
-const SLOW_TIMEOUT: Duration = Duration::from_secs(60);
+const LONG_LIST_TIMEOUT: Duration = Duration::from_secs(60);
 /// A commit may exceed the request's deadline by this much, so that a late commit can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
 /// Polling interval while a request waits for a message to leave the outbox.
-const OUTBOX_POLL: Duration = Duration::from_millis(25);
+const OUTBOX_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// A request failed without a reply. Do not reword the first three messages: released CLI versions match on them.
 #[derive(Debug, thiserror::Error)]
@@ -186,14 +186,14 @@ pub(crate) struct RunOutput<R, S> {
 }
 
 /// The state of a request that is kept across attempts.
-struct Progress {
+struct RequestState {
     deadline: Instant,
     commit_reserve: Duration,
     answers: Vec<(Question, Answer)>,
     permits: ListPermits,
 }
 
-impl Progress {
+impl RequestState {
     fn new(max_wait: Duration) -> Self {
         Self {
             deadline: Instant::now() + max_wait,
@@ -302,7 +302,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             if Instant::now() >= deadline {
                 return true;
             }
-            sleep(OUTBOX_POLL).await;
+            sleep(OUTBOX_POLL_INTERVAL).await;
         }
     }
 
@@ -328,8 +328,9 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         job: &mut Job<'_>,
         caller: &Caller,
     ) -> Result<CommittedDecision<S::State>, RunError> {
-        let max_wait = if job.slow { self.request_timeout.max(SLOW_TIMEOUT) } else { self.request_timeout };
-        let mut progress = Progress::new(max_wait);
+        let max_wait =
+            if job.slow { self.request_timeout.max(LONG_LIST_TIMEOUT) } else { self.request_timeout };
+        let mut progress = RequestState::new(max_wait);
         let deadline = progress.deadline;
         lazy_timeout_at(deadline, pin!(self.store.wait_for_time()))
             .await
@@ -393,11 +394,11 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         request: &R,
         caller: &Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.reply_on(&*self.store.view(), request, caller).await
+        self.reply_from_state(&*self.store.view(), request, caller).await
     }
 
     /// Like [`Self::reply`], on the given state.
-    pub(crate) async fn reply_on<R: Request>(
+    pub(crate) async fn reply_from_state<R: Request>(
         &self,
         state: &S::State,
         request: &R,
@@ -405,19 +406,19 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
         let mut saved = None;
         let reply = self
-            .reply_to(&mut Job::new(request, &mut handler_for(request, &mut saved)), state, caller)
+            .reply_to_job(&mut Job::new(request, &mut handler_for(request, &mut saved)), state, caller)
             .await?;
         Ok(take_reply(reply, saved)?)
     }
 
-    fn reply_to<'a>(
+    fn reply_to_job<'a>(
         &'a self,
         job: &'a mut Job<'_>,
         state: &'a S::State,
         caller: &'a Caller,
     ) -> BoxFuture<'a, Result<Result<(), Refusal>, RunError>> {
         Box::pin(async move {
-            Ok(self.decide(job, caller, state, &mut Progress::new(self.request_timeout)).await?.reply)
+            Ok(self.decide(job, caller, state, &mut RequestState::new(self.request_timeout)).await?.reply)
         })
     }
 
@@ -428,14 +429,15 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         job: &mut Job<'_>,
         caller: &Caller,
         state: &S::State,
-        progress: &mut Progress,
+        progress: &mut RequestState,
     ) -> Result<Decision<()>, RunError> {
         let configuration = self.configuration_of(state);
         let keyring = self.keys.keyring_for(state);
         let entropy = entropy::for_decision().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
-        let max_wait = if job.slow { self.answer_timeout.max(SLOW_TIMEOUT) } else { self.answer_timeout };
-        let (mut in_flight, mut open) = (None, Vec::new());
+        let max_wait =
+            if job.slow { self.answer_timeout.max(LONG_LIST_TIMEOUT) } else { self.answer_timeout };
+        let (mut in_flight, mut pending) = (None, Vec::new());
         loop {
             let answers = &progress.answers;
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
@@ -460,7 +462,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             let until = progress.answer_deadline();
             // Fast path: a typical login needs only one connector call.
             if let [question] = questions.as_slice()
-                && open.is_empty()
+                && pending.is_empty()
                 && progress.answers.len() < job.questions_max
             {
                 let answer = self.ask(question, &keyring, max_wait, until).await;
@@ -469,27 +471,27 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             }
             let in_flight = in_flight.get_or_insert_with(FuturesUnordered::new);
             for question in questions {
-                if open.contains(&question) {
+                if pending.contains(&question) {
                     continue;
                 }
-                if progress.answers.len() + open.len() >= job.questions_max {
+                if progress.answers.len() + pending.len() >= job.questions_max {
                     return Err(RunError::Defect(RunDefect::Questions));
                 }
-                open.push(question.clone());
+                pending.push(question.clone());
                 let keyring = &keyring;
                 in_flight.push(async move {
                     let answer = self.ask(&question, keyring, max_wait, until).await;
                     (question, answer)
                 });
             }
-            let is_bulk = open.len() > EAGER_RETRY_LIMIT;
+            let is_bulk = pending.len() > EAGER_RETRY_LIMIT;
             while let Some((question, answer)) = in_flight.next().await {
-                open.retain(|other| *other != question);
-                let may_decide =
-                    may_decide(&question) && !(is_bulk && matches!(question, Question::UserByLogin { .. }));
+                pending.retain(|other| *other != question);
+                let may_decide = can_be_decisive(&question)
+                    && !(is_bulk && matches!(question, Question::UserByLogin { .. }));
                 progress.answers.push((question, answer));
                 // An import looks up many users, and would otherwise be re-evaluated after every answer.
-                if may_decide && open.len() < EAGER_RETRY_LIMIT {
+                if may_decide && pending.len() < EAGER_RETRY_LIMIT {
                     break;
                 }
             }
@@ -547,7 +549,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
 
 /// Returns true if the answer to this question alone may decide a login, even if other servers are down. This applies
 /// when an upstream server accepts the login, or when a resolver finds the administrator.
-const fn may_decide(question: &Question) -> bool {
+const fn can_be_decisive(question: &Question) -> bool {
     matches!(
         question,
         Question::ForwardLogin { .. }

@@ -19,7 +19,7 @@ use crate::config::{LogFormat, LogSection, is_log_level};
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Replaces the active log filter.
-static RELOAD: OnceLock<Box<dyn Fn(EnvFilter) + Send + Sync>> = OnceLock::new();
+static RELOAD_HOOK: OnceLock<Box<dyn Fn(EnvFilter) + Send + Sync>> = OnceLock::new();
 
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
@@ -55,7 +55,7 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
 
 fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
     // Logging is initialized only once per process.
-    let _ = RELOAD.set(Box::new(move |filter| {
+    let _ = RELOAD_HOOK.set(Box::new(move |filter| {
         if !reload(filter) {
             tracing::warn!("failed to change the log level");
         }
@@ -64,7 +64,7 @@ fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
 
 /// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's own.
 pub(crate) async fn watch_log_levels(local_levels: String, configuration: impl Fn() -> Arc<Configuration>) {
-    let Some(reload) = RELOAD.get() else { return };
+    let Some(reload) = RELOAD_HOOK.get() else { return };
     let mut active = local_levels.clone();
     loop {
         tokio::time::sleep(INTERVAL).await;

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::path::Path;
 
-use crate::config::{NodeConfig, environment_name};
+use crate::config::{NodeConfig, env_var_name};
 use crate::keys::ClusterKeys;
 use crate::tls;
 
@@ -34,6 +34,6 @@ pub fn configuration(dir: &Path) -> Result<NodeConfig, Box<dyn Error>> {
          cookie_secure = false\n"
     );
     let admin = [("admin.user", ADMIN), ("admin.password", PASSWORD)];
-    let environment = admin.map(|(key, value)| (environment_name(key), value.to_owned()));
+    let environment = admin.map(|(key, value)| (env_var_name(key), value.to_owned()));
     NodeConfig::parse(&text, dir, environment).map_err(|problems| format!("{problems:?}").into())
 }

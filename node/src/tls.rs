@@ -89,7 +89,9 @@ pub enum TlsError {
     #[error("{path} contains no usable CA certificate")]
     BadCa { path: PathBuf },
     /// The certificate belongs to another node or cluster.
-    #[error("the certificate {certificate} was not issued for {expected}: create one with `tessera cert node`")]
+    #[error(
+        "the certificate {certificate} was not issued for {expected}: create one with `tessera cert node`"
+    )]
     WrongNode { certificate: PathBuf, expected: String },
 }
 
@@ -167,8 +169,8 @@ pub fn new_node(
 fn ca_key(pem: &str) -> Result<KeyPair, rcgen::Error> {
     match PrivateKeyDer::from_pem_slice(pem.as_bytes()) {
         Ok(PrivateKeyDer::Sec1(key)) => {
-            let wrapped = Zeroizing::new(p256_to_pkcs8(key.secret_sec1_der()));
-            KeyPair::try_from(wrapped.as_slice())
+            let pkcs8 = Zeroizing::new(p256_to_pkcs8(key.secret_sec1_der()));
+            KeyPair::try_from(pkcs8.as_slice())
         }
         _ => KeyPair::from_pem(pem),
     }
@@ -360,11 +362,11 @@ fn check_chain(
 fn dns_names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else { return Vec::new() };
     let Ok(Some(names)) = parsed.subject_alternative_name() else { return Vec::new() };
-    let dns = |name: &GeneralName<'_>| {
+    let as_dns_name = |name: &GeneralName<'_>| {
         let GeneralName::DNSName(name) = name else { return None };
         Some((*name).to_owned())
     };
-    names.value.general_names.iter().filter_map(dns).collect()
+    names.value.general_names.iter().filter_map(as_dns_name).collect()
 }
 
 fn expires_at(certificate: &CertificateDer<'_>) -> Option<UnixMillis> {
@@ -409,7 +411,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     }
 
     #[test]
-    fn a_certificate_covers_its_names_and_one_label_of_a_wildcard() {
+    fn certificate_matches_exact_and_wildcard_names() {
         let Fixture { _dir, files } = fixture(&new_ca(CLUSTER).unwrap(), CLUSTER, 1);
         let mut material = load_server(&files.certificate, &files.private_key).unwrap();
         assert!(material.covers("OTP.example.com") && !material.covers("otp1.example.com"));
@@ -485,14 +487,14 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     #[test]
     fn two_nodes_of_a_cluster_accept_each_other() {
         let ca = new_ca(CLUSTER).unwrap();
-        let (one, two) = (fixture(&ca, CLUSTER, 1), fixture(&ca, CLUSTER, 2));
-        let one = load(&one.files, CLUSTER, 1).unwrap();
-        let two = load(&two.files, CLUSTER, 2).unwrap();
-        assert_eq!(handshake(&one, &two, &node_name(CLUSTER, 2)), Ok(()));
-        assert_eq!(handshake(&one, &two, "otp1"), Ok(()));
-        assert!(one.days_left > 800 && !one.expires_soon(), "{}", one.days_left);
+        let (node1, node2) = (fixture(&ca, CLUSTER, 1), fixture(&ca, CLUSTER, 2));
+        let node1 = load(&node1.files, CLUSTER, 1).unwrap();
+        let node2 = load(&node2.files, CLUSTER, 2).unwrap();
+        assert_eq!(handshake(&node1, &node2, &node_name(CLUSTER, 2)), Ok(()));
+        assert_eq!(handshake(&node1, &node2, "otp1"), Ok(()));
+        assert!(node1.days_left > 800 && !node1.expires_soon(), "{}", node1.days_left);
         // The handshake fails if the address now belongs to another node.
-        let refused = handshake(&one, &two, &node_name(CLUSTER, 3)).unwrap_err();
+        let refused = handshake(&node1, &node2, &node_name(CLUSTER, 3)).unwrap_err();
         assert!(refused.starts_with("client: "), "{refused}");
     }
 
@@ -504,8 +506,8 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         let refused = handshake(&one, &foreign, &node_name(CLUSTER, 2)).unwrap_err();
         assert!(refused.starts_with("client: "), "{refused}");
         // The other way round: a client that trusts us but holds a certificate we did not issue.
-        let mixed = NodeTls { ca_pem: one.ca_pem.clone(), ..foreign };
-        let refused = handshake(&mixed, &one, &node_name(CLUSTER, 1)).unwrap_err();
+        let impostor = NodeTls { ca_pem: one.ca_pem.clone(), ..foreign };
+        let refused = handshake(&impostor, &one, &node_name(CLUSTER, 1)).unwrap_err();
         assert!(refused.starts_with("server: "), "{refused}");
     }
 

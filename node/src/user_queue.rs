@@ -43,14 +43,14 @@ impl UserQueues {
         queue_guard
     }
 
-    fn shard(&self, name: u64) -> Option<&Shard> {
+    fn shard(&self, hash: u64) -> Option<&Shard> {
         let buckets = u64::try_from(SHARDS).unwrap_or(1);
-        let position = name % buckets;
+        let position = hash % buckets;
         self.shards.get(usize::try_from(position).unwrap_or(0))
     }
 
     #[cfg(test)]
-    fn in_use(&self) -> usize {
+    fn queue_count(&self) -> usize {
         self.shards.iter().map(|shard| lock_shard(shard).len()).sum()
     }
 }
@@ -106,7 +106,7 @@ mod tests {
             task.await.unwrap();
         }
         assert_eq!(peak.load(Ordering::SeqCst), 1);
-        assert_eq!(queues.in_use(), 0);
+        assert_eq!(queues.queue_count(), 0);
     }
 
     #[tokio::test]
@@ -114,9 +114,9 @@ mod tests {
         let queues = UserQueues::default();
         let alice = queues.enter("alice").await;
         let bob = queues.enter("bob").await;
-        assert_eq!(queues.in_use(), 2);
+        assert_eq!(queues.queue_count(), 2);
         drop((alice, bob));
-        assert_eq!(queues.in_use(), 0);
+        assert_eq!(queues.queue_count(), 0);
     }
 
     #[tokio::test]
@@ -125,15 +125,15 @@ mod tests {
         let first = queues.enter("alice").await;
         let second = tokio::time::timeout(Duration::from_millis(20), queues.enter("alice")).await;
         assert!(second.is_err());
-        assert_eq!(queues.in_use(), 1);
+        assert_eq!(queues.queue_count(), 1);
         drop(first);
-        assert_eq!(queues.in_use(), 0);
+        assert_eq!(queues.queue_count(), 0);
         // Also test the case where the guard is dropped before the waiter is cancelled.
         let first = queues.enter("alice").await;
         let mut second = Box::pin(queues.enter("alice"));
         assert!(tokio::time::timeout(Duration::from_millis(20), &mut second).await.is_err());
         drop(first);
         drop(second);
-        assert_eq!(queues.in_use(), 0);
+        assert_eq!(queues.queue_count(), 0);
     }
 }

@@ -184,9 +184,13 @@ impl Writer<'_> {
     fn flush_block(&mut self) -> Result<(), ArchiveError> {
         let raw_bytes = u32::try_from(self.raw.len()).ok().filter(|length| *length <= MAX_UNCOMPRESSED_BYTES);
         let raw_bytes = raw_bytes.ok_or(ArchiveError::Corrupt("a record is too long"))?;
-        let stored = zstd::bulk::compress(&self.raw, ZSTD_LEVEL).map_err(io_error("compress"))?;
-        let block =
-            Block { number: self.blocks, records: self.records, raw_bytes, compressed: Bytes::from(stored) };
+        let compressed = zstd::bulk::compress(&self.raw, ZSTD_LEVEL).map_err(io_error("compress"))?;
+        let block = Block {
+            number: self.blocks,
+            records: self.records,
+            raw_bytes,
+            compressed: Bytes::from(compressed),
+        };
         self.write_envelope(EnvelopeKind::ArchiveBlock, "block", &block)?;
         self.total += u64::from(self.records);
         self.blocks += 1;

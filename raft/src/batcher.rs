@@ -39,7 +39,7 @@ const MAX_BATCH_BYTES: usize = 128 * 1024;
 /// After this timeout, the outcome of a batch is reported as unknown.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a deposed leader waits for the new leader to commit or discard a batch.
-const DEPOSED_GRACE: Duration = Duration::from_millis(200);
+const STEP_DOWN_GRACE: Duration = Duration::from_millis(200);
 
 /// The "not leader" reply. It carries no leader hint, because every node learns the leader from Raft.
 pub(crate) const NOT_LEADER: Reply = Reply::NotLeader(proto::NotLeader { leader: 0 });
@@ -282,7 +282,7 @@ async fn wait_for_replies(
     let response = tokio::select! {
         response = &mut result => response,
         _ = wait_until(&mut metrics, |metrics| metrics.state != ServerState::Leader) => {
-            timeout(DEPOSED_GRACE, result).await.ok()?
+            timeout(STEP_DOWN_GRACE, result).await.ok()?
         }
     };
     Some(response.ok()?.ok()?.data)

@@ -92,7 +92,7 @@ impl PagedMap {
     pub(crate) fn iter_from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Entry<'a>> + use<'a> {
         let (page, following) = Pages::seek(&self.root, key);
         let first_entries = page.get(page::entry_range(page, key).start..).unwrap_or_default();
-        Entries(first_entries).chain(prefetched(following).flat_map(Entries))
+        Entries(first_entries).chain(with_prefetch(following).flat_map(Entries))
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = Entry<'_>> {
@@ -162,12 +162,12 @@ impl Node {
     }
 
     /// Returns this node merged with `next`, if the result fits.
-    fn merged(&self, separator: &Separator, next: &Self) -> Option<Self> {
+    fn merged_with(&self, separator: &Separator, next: &Self) -> Option<Self> {
         match (self, next) {
             (Self::Page(page), Self::Page(next)) => {
-                let one_is_empty = page.is_empty() || next.is_empty();
-                let fit = one_is_empty || page.len() + next.len() <= PAGE_BYTES - PAGE_BYTES_MIN;
-                fit.then(|| Self::Page([&**page, &**next].concat().into()))
+                let either_empty = page.is_empty() || next.is_empty();
+                let fits = either_empty || page.len() + next.len() <= PAGE_BYTES - PAGE_BYTES_MIN;
+                fits.then(|| Self::Page([&**page, &**next].concat().into()))
             }
             (Self::Branch(branch), Self::Branch(next)) => {
                 (branch.children.len() + next.children.len() <= CHILDREN_MAX).then(|| {
@@ -205,7 +205,7 @@ impl Branch {
         else {
             return false;
         };
-        let Some(joined) = child.merged(separator, next) else { return false };
+        let Some(joined) = child.merged_with(separator, next) else { return false };
         self.children.splice(at..at + 2, [joined]);
         Arc::make_mut(&mut self.separators).modify(|separators| separators.remove(at));
         true
@@ -253,7 +253,7 @@ impl<'a> Iterator for Pages<'a> {
 ///
 /// Without this, a scan spends a third of its time stalled on memory. The window starts at one page because most scans
 /// are short.
-fn prefetched<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = &'a [u8]> {
+fn with_prefetch<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = &'a [u8]> {
     let mut window = Vec::new().into_iter();
     let mut window_size = 1;
     iter::from_fn(move || {

@@ -43,7 +43,7 @@ pub use crate::{
     histogram::Distribution,
     history::{ChainError, ChainHash, HistoryError, HistoryHead},
     identity_file::{IdentityError, RandomId},
-    membership::{ClusterError, PROMOTION_LAG},
+    membership::{ClusterError, MAX_PROMOTION_LAG},
     proposer::CommitError,
     state::State,
     status::{LocalStatus, NodeStatus, Role, StoreDistributions, StoreMetrics},

@@ -31,8 +31,8 @@ const TOLERANCE_MS: i64 = 100;
 /// Maximum correction per tick. The leader ticks once a second.
 const MAX_SLEW_PER_TICK_MS: i64 = 50;
 /// Clock differences up to this size are treated as drift and corrected gradually. Larger ones cause a step.
-const STEP_MS: i64 = 2000;
-/// How long a difference above [`STEP_MS`] must persist before the leader steps the time.
+const STEP_THRESHOLD_MS: i64 = 2000;
+/// How long a difference above [`STEP_THRESHOLD_MS`] must persist before the leader steps the time.
 const STEP_DELAY_MS: i64 = 10_000;
 /// If the known clocks disagree after a cold start, the first leader waits this long for more readings.
 const TIE_BREAK_TIMEOUT_MS: i64 = 10_000;
@@ -84,7 +84,7 @@ struct SyncState {
 #[derive(Clone, Copy, Debug)]
 struct Median {
     offset_ms: i64,
-    /// Whether the missing readings could move the median by more than [`STEP_MS`].
+    /// Whether the missing readings could move the median by more than [`STEP_THRESHOLD_MS`].
     is_uncertain: bool,
 }
 
@@ -242,7 +242,7 @@ impl Clock {
         else {
             // If the others run a version that does not report its clock, the leader has to trust its own.
             let since = *sync.skewed_since.get_or_insert(now_ms);
-            if self.is_synced() || now_ms.saturating_sub(since) >= STEP_MS {
+            if self.is_synced() || now_ms.saturating_sub(since) >= STEP_THRESHOLD_MS {
                 self.mark_synced();
                 sync.skewed_since = None;
             }
@@ -258,7 +258,7 @@ impl Clock {
             sync.is_provisional = uncertain;
         }
         let difference = median_ms.saturating_sub(offset);
-        if difference.saturating_abs() <= STEP_MS {
+        if difference.saturating_abs() <= STEP_THRESHOLD_MS {
             self.mark_synced();
             sync.skewed_since = None;
             if difference.saturating_abs() > TOLERANCE_MS {
@@ -319,18 +319,21 @@ impl SyncState {
         }
         offsets.sort_unstable();
         let (earlier, later) = (*offsets.get((offsets.len() - 1) / 2)?, *offsets.get(offsets.len() / 2)?);
-        let is_later = match reference {
+        let use_later = match reference {
             TieBreaker::Offset(current) => current.abs_diff(later) < current.abs_diff(earlier),
             TieBreaker::State(state) => {
                 let state = i64::try_from(state.0).unwrap_or(i64::MAX);
-                earlier.saturating_add(now_ms).saturating_add(STEP_MS) < state
+                earlier.saturating_add(now_ms).saturating_add(STEP_THRESHOLD_MS) < state
             }
         };
-        let offset_ms = if is_later { later } else { earlier };
-        let is_close = |other: &&i64| other.saturating_sub(offset_ms).saturating_abs() <= STEP_MS;
+        let offset_ms = if use_later { later } else { earlier };
+        let is_close = |other: &&i64| other.saturating_sub(offset_ms).saturating_abs() <= STEP_THRESHOLD_MS;
         let has_majority = offsets.iter().filter(is_close).count() > voters.len() / 2;
-        let is_proven = is_later && matches!(reference, TieBreaker::State(_));
-        Some(Median { offset_ms, is_uncertain: offsets.len() < voters.len() && !has_majority && !is_proven })
+        let is_confirmed = use_later && matches!(reference, TieBreaker::State(_));
+        Some(Median {
+            offset_ms,
+            is_uncertain: offsets.len() < voters.len() && !has_majority && !is_confirmed,
+        })
     }
 }
 
@@ -362,10 +365,10 @@ mod tests {
     }
 
     impl Cluster {
-        fn new(own: i64, others: &[i64]) -> Self {
+        fn new(local_skew: i64, peer_skews: &[i64]) -> Self {
             let clock = Clock::new(1);
-            clock.offset_ms.store(TRUE_OFFSET + own, Ordering::Relaxed);
-            Self { clock, local_skew: own, peer_skews: others.to_vec(), absent: 0, now_ms: 5000 }
+            clock.offset_ms.store(TRUE_OFFSET + local_skew, Ordering::Relaxed);
+            Self { clock, local_skew, peer_skews: peer_skews.to_vec(), absent: 0, now_ms: 5000 }
         }
 
         fn clock_error_ms(&self) -> i64 {

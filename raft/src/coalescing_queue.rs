@@ -16,7 +16,7 @@ use tokio::task::yield_now;
 const MAX_WAKE_DELAY: Duration = Duration::from_millis(2);
 
 #[derive(Debug)]
-struct Items<T> {
+struct QueueState<T> {
     waiting: VecDeque<T>,
     /// When the queue last became non-empty.
     non_empty_since: Instant,
@@ -25,13 +25,13 @@ struct Items<T> {
 
 #[derive(Debug)]
 struct Shared<T> {
-    items: Mutex<Items<T>>,
+    items: Mutex<QueueState<T>>,
     not_empty: Notify,
     limit: usize,
 }
 
 impl<T> Shared<T> {
-    fn items(&self) -> MutexGuard<'_, Items<T>> {
+    fn items(&self) -> MutexGuard<'_, QueueState<T>> {
         locked(&self.items)
     }
 }
@@ -74,8 +74,11 @@ impl Drop for WakeGuard<'_> {
 
 /// Creates a queue that holds up to `limit` items.
 pub(crate) fn queue<T>(limit: usize) -> (Writer<T>, Reader<T>) {
-    let items =
-        Mutex::new(Items { waiting: VecDeque::new(), non_empty_since: Instant::now(), is_closed: false });
+    let items = Mutex::new(QueueState {
+        waiting: VecDeque::new(),
+        non_empty_since: Instant::now(),
+        is_closed: false,
+    });
     let shared = Arc::new(Shared { items, not_empty: Notify::new(), limit });
     (Writer(shared.clone()), Reader(shared))
 }
@@ -128,15 +131,15 @@ impl<T> Reader<T> {
     }
 
     /// Dequeues items until `count_max` or `bytes_max` is reached.
-    pub(crate) fn take(&self, count_max: usize, bytes_max: usize, size: impl Fn(&T) -> usize) -> Vec<T> {
+    pub(crate) fn take(&self, max_count: usize, max_bytes: usize, size: impl Fn(&T) -> usize) -> Vec<T> {
         let waiting = &mut self.0.items().waiting;
         let mut bytes = 0;
         let fits = |item: &&T| {
-            let had_room = bytes < bytes_max;
+            let had_room = bytes < max_bytes;
             bytes += size(item);
             had_room
         };
-        let count = waiting.iter().take(count_max).take_while(fits).count();
+        let count = waiting.iter().take(max_count).take_while(fits).count();
         waiting.drain(..count).collect()
     }
 }

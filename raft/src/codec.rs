@@ -67,9 +67,9 @@ fn config() -> impl bincode::config::Config {
     bincode::config::standard().with_limit::<MAX_BODY>()
 }
 
-pub(crate) fn checksum(head: &[u8], body: &[u8]) -> u32 {
+pub(crate) fn checksum(header: &[u8], body: &[u8]) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
-    hasher.update(head);
+    hasher.update(header);
     hasher.update(body);
     hasher.finalize()
 }
@@ -263,8 +263,8 @@ mod tests {
         assert_rejected(&with_byte(8, 2), "expected a body of 2 bytes, found 1 bytes");
         assert_rejected(&with_byte(11, 0xff), "body of 4278190081 bytes exceeds the limit of 67108864");
         assert_rejected(&good[..5], "expected an envelope of 12 bytes, found 5 bytes");
-        let longer = encode(EnvelopeKind::Batch, &(5u8, 6u8)).unwrap();
-        assert_rejected(&longer, "trailing data: decoded only 1 of 2 bytes");
+        let oversized = encode(EnvelopeKind::Batch, &(5u8, 6u8)).unwrap();
+        assert_rejected(&oversized, "trailing data: decoded only 1 of 2 bytes");
     }
 
     #[test]

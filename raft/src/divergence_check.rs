@@ -288,10 +288,10 @@ impl DivergenceChecker {
     /// Commits a checkpoint and compares the states of all members at that index.
     pub(crate) async fn compare_now(&self, deadline: Instant) -> Result<Vec<ComparedState>, CommitError> {
         let index = self.checkpoint(deadline).await?;
-        let mut own = self.checkpoints.local_digests.subscribe();
-        let computed =
-            |own: &VecDeque<StateCheckpoint>| own.back().is_some_and(|newest| newest.index >= index);
-        match timeout_at(deadline, wait_until(&mut own, computed)).await {
+        let mut digests = self.checkpoints.local_digests.subscribe();
+        let has_digest =
+            |digests: &VecDeque<StateCheckpoint>| digests.back().is_some_and(|newest| newest.index >= index);
+        match timeout_at(deadline, wait_until(&mut digests, has_digest)).await {
             Ok(true) => {}
             Ok(false) => return Err(CommitError::Stopping),
             Err(_) => return Err(CommitError::Unavailable),

@@ -255,9 +255,9 @@ impl<V: VoteTransport> ElectionDriver<V> {
 /// Returns the timeout for early votes, or `None` if openraft's own vote timeout should suffice.
 fn early_vote_timeout(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
     let base_timeout = Duration::from_millis(timing.election_min_ms);
-    let longer =
+    let extended =
         base_timeout.saturating_mul(2_u32.saturating_pow(lost_rounds)).saturating_add(disk_allowance);
-    (lost_rounds > 0 || disk_allowance > base_timeout).then_some(longer.min(MAX_VOTE_TIMEOUT))
+    (lost_rounds > 0 || disk_allowance > base_timeout).then_some(extended.min(MAX_VOTE_TIMEOUT))
 }
 
 /// Campaigns without a pre-vote until there is a new leader. `previous_vote` is the vote of the leader that requested
@@ -278,12 +278,12 @@ pub(crate) async fn campaign_for_transfer(
     peers.set_transfer_source(Some(previous_vote));
     while Instant::now() < deadline {
         let metrics = server_metrics(&raft);
-        let other_won = metrics.current_leader.is_some_and(|leader| leader != from && leader != node);
-        if metrics.state == ServerState::Leader || other_won || raft.trigger().elect().await.is_err() {
+        let lost_election = metrics.current_leader.is_some_and(|leader| leader != from && leader != node);
+        if metrics.state == ServerState::Leader || lost_election || raft.trigger().elect().await.is_err() {
             break;
         }
-        let mut changed = raft.server_metrics();
-        let elected = wait_until(&mut changed, |metrics| metrics.state == ServerState::Leader);
+        let mut metrics_rx = raft.server_metrics();
+        let elected = wait_until(&mut metrics_rx, |metrics| metrics.state == ServerState::Leader);
         if timeout(step, elected).await.is_ok() {
             break;
         }

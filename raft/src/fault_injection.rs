@@ -113,14 +113,14 @@ mod watcher {
     fn watch(file: PathBuf) -> Option<Arc<Mutex<Faults>>> {
         let read = move || parse(&fs::read_to_string(&file).unwrap_or_default());
         let faults = Arc::new(Mutex::new(read()));
-        let watched: Weak<Mutex<Faults>> = Arc::downgrade(&faults);
-        let follow = move || {
-            while let Some(faults) = watched.upgrade() {
+        let weak_faults: Weak<Mutex<Faults>> = Arc::downgrade(&faults);
+        let poll_file = move || {
+            while let Some(faults) = weak_faults.upgrade() {
                 *locked(&faults) = read();
                 super::pause(INTERVAL);
             }
         };
-        std::thread::Builder::new().name("faults".to_owned()).spawn(follow).ok()?;
+        std::thread::Builder::new().name("faults".to_owned()).spawn(poll_file).ok()?;
         Some(faults)
     }
 
@@ -130,17 +130,17 @@ mod watcher {
         for line in text.lines() {
             let (name, value) = line.split_once(' ').unwrap_or((line, ""));
             let number = value.trim().parse::<i64>().unwrap_or_default();
-            let positive = number.unsigned_abs();
+            let magnitude = number.unsigned_abs();
             match name {
                 "skip-revision-check" => faults.skip_revision_check = true,
                 "drop-replies" => faults.drop_replies = true,
-                "report-before-flush-ms" => faults.report_before_flush_ms = positive,
+                "report-before-flush-ms" => faults.report_before_flush_ms = magnitude,
                 "clock-step-ms" => faults.clock_step_ms = number,
-                "sync-delay-ms" => faults.sync_delay_ms = positive,
+                "sync-delay-ms" => faults.sync_delay_ms = magnitude,
                 "disk-hangs" => faults.disk_hangs = true,
                 "disk-full" => faults.disk_full = true,
-                "snapshot" => faults.snapshot = positive,
-                "keep-entries" => faults.keep_entries = positive,
+                "snapshot" => faults.snapshot = magnitude,
+                "keep-entries" => faults.keep_entries = magnitude,
                 "panic-in-batch" => faults.panic = Some(Step::Batch),
                 "panic-in-append" => faults.panic = Some(Step::Append),
                 "panic-in-write" => faults.panic = Some(Step::Write),

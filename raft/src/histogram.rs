@@ -45,8 +45,8 @@ impl Histogram {
     }
 
     /// Records a duration in microseconds.
-    pub(crate) fn add_duration(&self, time: Duration) {
-        self.add(u64::try_from(time.as_micros()).unwrap_or(u64::MAX));
+    pub(crate) fn add_duration(&self, elapsed: Duration) {
+        self.add(u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX));
     }
 
     pub(crate) fn read(&self) -> Distribution {
@@ -82,8 +82,8 @@ pub(crate) struct Latency {
 }
 
 impl Latency {
-    pub(crate) fn add(&self, time: Duration) {
-        let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+    pub(crate) fn add(&self, elapsed: Duration) {
+        let micros = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX);
         self.histogram.add(micros);
         self.last.store(micros, Ordering::Relaxed);
         self.max.fetch_max(micros, Ordering::Relaxed);

@@ -39,7 +39,7 @@ mod tests;
 mod verify;
 mod writer;
 
-pub use self::search::{SORTED_MAX, SearchResult};
+pub use self::search::{MAX_SORTED_ROWS, SearchResult};
 pub use self::verify::{ChainError, VerifyResult};
 
 /// Cumulative hash of all rows up to and including a given row.
@@ -128,7 +128,7 @@ pub enum HistoryError {
     #[error("cannot verify audit log row {0}: the previous row is missing")]
     Unverifiable(u64),
     /// The page offset is too large for a search that sorts by a text column.
-    #[error("cannot sort more than {SORTED_MAX} rows by this column")]
+    #[error("cannot sort more than {MAX_SORTED_ROWS} rows by this column")]
     TooManyToSort,
     /// The writer thread has exited.
     #[error("the audit log is closed")]

@@ -25,8 +25,8 @@ impl fmt::Display for ClusterId {
 /// Parses a cluster ID of 32 hex digits, ignoring dashes.
 pub(crate) fn parse_cluster_id(text: &str) -> Option<ClusterId> {
     let digits: String = text.chars().filter(|c| *c != '-').collect();
-    let hexadecimal = digits.len() == 32 && digits.bytes().all(|b| b.is_ascii_hexdigit());
-    if hexadecimal { u128::from_str_radix(&digits, 16).ok().map(ClusterId) } else { None }
+    let is_hex = digits.len() == 32 && digits.bytes().all(|b| b.is_ascii_hexdigit());
+    if is_hex { u128::from_str_radix(&digits, 16).ok().map(ClusterId) } else { None }
 }
 
 /// A log ID as stored in the log and in snapshots, independent of openraft's types.

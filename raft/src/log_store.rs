@@ -145,13 +145,13 @@ pub struct LogReader {
 }
 
 /// Replicates a leader's new entry before it is durable locally.
-type SendAhead = Box<dyn Fn(AppendEntriesRequest<TypeConfig>) + Send + Sync>;
+type SendAheadFn = Box<dyn Fn(AppendEntriesRequest<TypeConfig>) + Send + Sync>;
 
 /// The Raft log and vote of this node.
 pub struct LogStore {
     wal: Wal,
     reader: LogReader,
-    send_ahead: SendAhead,
+    send_ahead: SendAheadFn,
 }
 
 impl Debug for LogStore {
@@ -181,7 +181,7 @@ impl LogStore {
         Ok(Self { wal, reader, send_ahead: Box::new(drop) })
     }
 
-    pub(crate) fn set_send_ahead(&mut self, send: SendAhead) {
+    pub(crate) fn set_send_ahead(&mut self, send: SendAheadFn) {
         self.send_ahead = send;
     }
 
@@ -218,11 +218,11 @@ impl LogReader {
 
     /// Returns the last index to purge so that the log shrinks to `bytes`, or `None` if there is nothing to purge. The
     /// result never exceeds `covered`, the last index in the snapshot.
-    pub(crate) fn purge_target(&self, bytes: u64, covered: u64) -> Option<u64> {
+    pub(crate) fn purge_target(&self, bytes: u64, snapshot_index: u64) -> Option<u64> {
         let cache = locked(&self.cache);
         let mut surplus = cache.bytes.saturating_sub(usize::try_from(bytes).unwrap_or(usize::MAX));
         let mut last = None;
-        for entry in cache.entries.iter().take_while(|entry| entry.log_id.index <= covered) {
+        for entry in cache.entries.iter().take_while(|entry| entry.log_id.index <= snapshot_index) {
             if surplus == 0 {
                 break;
             }

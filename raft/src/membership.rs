@@ -26,7 +26,7 @@ const LEADER_WAIT: Duration = Duration::from_secs(1);
 /// How long to wait for a node to catch up before it is made leader or removed.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 /// A learner can be promoted when its lag is below this many entries.
-pub const PROMOTION_LAG: u64 = 100;
+pub const MAX_PROMOTION_LAG: u64 = 100;
 
 /// An error from a cluster management operation.
 #[derive(Debug, Error)]
@@ -46,7 +46,9 @@ pub enum ClusterError {
     /// The ID belongs to a member with a different address.
     #[error("node {0} is already a member; node ids cannot be reused")]
     AlreadyAMember(u64),
-    #[error("node {node} is {lag} entries behind; promotion to voter requires a lag below {PROMOTION_LAG}")]
+    #[error(
+        "node {node} is {lag} entries behind; promotion to voter requires a lag below {MAX_PROMOTION_LAG}"
+    )]
     Lagging { node: u64, lag: u64 },
     #[error("node {0} has not acknowledged any log entry; check that it is running and reachable")]
     NoResponse(u64),
@@ -290,7 +292,7 @@ impl MembershipManager {
             return Err(ClusterError::NoResponse(node));
         }
         let lag = self.lag(node).unwrap_or(u64::MAX);
-        if lag < PROMOTION_LAG { Ok(()) } else { Err(ClusterError::Lagging { node, lag }) }
+        if lag < MAX_PROMOTION_LAG { Ok(()) } else { Err(ClusterError::Lagging { node, lag }) }
     }
 
     fn require_leader(&self) -> Result<ServerMetrics, ClusterError> {

@@ -57,8 +57,8 @@ impl Observations {
     fn touch(&mut self, member: NodeId) -> &mut Contact {
         self.progress.is_keeping_up = true;
         let at = Instant::now();
-        let new = || Contact { at, round_trip: RoundTrip::default(), sync_time: Duration::ZERO };
-        let contact = self.contacts.entry(member).or_insert_with(new);
+        let new_contact = || Contact { at, round_trip: RoundTrip::default(), sync_time: Duration::ZERO };
+        let contact = self.contacts.entry(member).or_insert_with(new_contact);
         contact.at = at;
         contact
     }

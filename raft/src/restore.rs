@@ -93,13 +93,13 @@ impl RestoreTarget {
     pub fn restore<R: Read>(
         &self,
         archive: ArchiveReader<R>,
-        adapt: impl FnOnce(&State) -> Result<Txn, String>,
+        make_txn: impl FnOnce(&State) -> Result<Txn, String>,
     ) -> Result<(), RestoreError> {
         self.check(archive.header())?;
         let cluster = parse_cluster_id(&self.cluster_id).ok_or(RestoreError::InvalidTarget("not a UUID"))?;
         let mut state = archive.into_state()?;
         let mut rows = Vec::new();
-        let txn = adapt(&state).map_err(RestoreError::InvalidState)?;
+        let txn = make_txn(&state).map_err(RestoreError::InvalidState)?;
         if !matches!(state.apply_during_restore(txn, &mut rows), Outcome::Committed(_)) {
             return Err(RestoreError::InvalidState(
                 "the restore transaction conflicts with the backup's state".to_owned(),

@@ -33,7 +33,7 @@ use crate::raft_metrics::{last_log_id, server_metrics};
 use crate::snapshot::{SnapshotFile, SnapshotReceiver};
 use crate::state_machine::to_raft_snapshot;
 use crate::transport::{
-    CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, parse_node_name, protobuf, required,
+    CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, parse_node_name, protobuf, required,
 };
 use crate::type_config::{LogId, NodeId, Vote};
 use crate::{election, format_level, proto};
@@ -82,11 +82,11 @@ pub(crate) async fn serve(mut server: Server, context: Arc<NodeContext>, listene
         snapshot_lock: tokio::sync::Mutex::default(),
     });
     let raft = RaftServer::new(service.clone())
-        .max_decoding_message_size(MESSAGE_MAX)
-        .max_encoding_message_size(MESSAGE_MAX);
+        .max_decoding_message_size(MAX_MESSAGE_BYTES)
+        .max_encoding_message_size(MAX_MESSAGE_BYTES);
     let store = StoreServer::from_arc(service)
-        .max_decoding_message_size(MESSAGE_MAX)
-        .max_encoding_message_size(MESSAGE_MAX);
+        .max_decoding_message_size(MAX_MESSAGE_BYTES)
+        .max_encoding_message_size(MAX_MESSAGE_BYTES);
     let incoming = TcpIncoming::from(listener).with_nodelay(Some(true)).then(async |accepted| {
         if accepted.as_ref().is_err_and(is_fd_exhaustion) {
             tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
@@ -183,8 +183,8 @@ impl Service {
     ) -> Result<(), Status> {
         let metrics = server_metrics(&self.context.raft);
         let is_current = previous_vote.is_committed() && metrics.vote == *previous_vote;
-        let newer = !request.vote.is_committed() && request.vote > *previous_vote;
-        if !is_current || !newer || last_log_id(&self.context.raft) > request.last_log_id {
+        let is_newer = !request.vote.is_committed() && request.vote > *previous_vote;
+        if !is_current || !is_newer || last_log_id(&self.context.raft) > request.last_log_id {
             return Ok(());
         }
         let impossible_log_id = LogId::new(request.vote.leader_id, u64::MAX);
@@ -204,14 +204,16 @@ impl Service {
         mut request: proto::AppendRequest,
     ) -> Result<proto::AppendReply, Status> {
         self.check_header(sender, request.header.take())?;
-        let majority_age = Duration::from_millis(request.majority_age_ms.into());
+        let quorum_ack_age = Duration::from_millis(request.majority_age_ms.into());
         let round_trip = Duration::from_millis(request.round_trip_ms.into());
         let request = protobuf::append_from_proto(request)?;
         self.check_vote(sender, &request.vote)?;
         // Record leader contact both before and after the append, which a slow disk may delay.
-        if self.is_current(&request.vote) {
+        if self.is_current_vote(&request.vote) {
             self.context.timers.record_leader_contact();
-            self.context.health.record_leader_request(majority_age, request.leader_commit.map(|id| id.index));
+            self.context
+                .health
+                .record_leader_request(quorum_ack_age, request.leader_commit.map(|id| id.index));
             self.context.health.set_round_trip_to_leader(round_trip);
         }
         let reply = self.context.raft.append_entries(request).await.map_err(|error| stop_status(&error))?;
@@ -245,7 +247,7 @@ impl Service {
     }
 
     /// Returns true if `vote` belongs to the current leader or a newer one.
-    fn is_current(&self, vote: &Vote) -> bool {
+    fn is_current_vote(&self, vote: &Vote) -> bool {
         vote.is_committed() && *vote >= self.context.raft.server_metrics().borrow().vote
     }
 }
@@ -369,7 +371,7 @@ impl proto::store_server::Store for Service {
             .install_full_snapshot(vote, snapshot)
             .await
             .map_err(|error| stop_status(&error))?;
-        if self.is_current(&vote) {
+        if self.is_current_vote(&vote) {
             self.context.timers.record_leader_contact();
         }
         Ok(Response::new(proto::SnapshotReply { vote: Some(reply.vote.into()) }))
@@ -466,7 +468,7 @@ impl Service {
             if received > bytes || chunks.send(data).await.is_err() {
                 break;
             }
-            if self.is_current(vote) {
+            if self.is_current_vote(vote) {
                 self.context.timers.record_leader_contact();
                 self.context.health.record_leader_request(Duration::ZERO, None);
             }

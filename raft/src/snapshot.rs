@@ -33,7 +33,7 @@ pub use self::{
 /// Target block size before compression.
 const BLOCK_BYTES: usize = 1024 * 1024;
 /// Maximum record size in bytes. This also bounds the block size.
-const MAX_RECORD: usize = 64 * 1024 * 1024;
+const MAX_RECORD_BYTES: usize = 64 * 1024 * 1024;
 const ZSTD_LEVEL: i32 = 1;
 const BLOCK_TAG: u8 = b'B';
 const BLOCK_HEADER_LEN: usize = 18;
@@ -98,7 +98,7 @@ pub enum SnapshotError {
         "the snapshot has format level {found}, but this version supports up to level {expected}; upgrade this node"
     )]
     UnsupportedLevel { found: u32, expected: u32 },
-    #[error("snapshot record of {0} bytes exceeds the limit of {MAX_RECORD}")]
+    #[error("snapshot record of {0} bytes exceeds the limit of {MAX_RECORD_BYTES}")]
     RecordTooLong(usize),
     /// The record counts do not match the header.
     #[error("snapshot header declares {declared:?} records per section, but {written:?} were written")]
@@ -133,11 +133,11 @@ impl SectionCounts {
     }
 
     /// Compares the counts with the header, ignoring empty sections.
-    fn check(&self, announced: &[(u8, u64)]) -> Result<(), SnapshotError> {
-        if announced.iter().filter(|(_, count)| *count > 0).eq(self.0.iter()) {
+    fn check(&self, declared: &[(u8, u64)]) -> Result<(), SnapshotError> {
+        if declared.iter().filter(|(_, count)| *count > 0).eq(self.0.iter()) {
             return Ok(());
         }
-        Err(SnapshotError::CountMismatch { declared: announced.to_vec(), written: self.0.clone() })
+        Err(SnapshotError::CountMismatch { declared: declared.to_vec(), written: self.0.clone() })
     }
 }
 
@@ -203,11 +203,11 @@ impl SnapshotDir {
     }
 
     /// Renames a synced temporary file into place and prunes old snapshots.
-    fn publish(&self, temporary: &TempFile, header: SnapshotHeader) -> Result<SnapshotFile, SnapshotError> {
+    fn publish(&self, temp_file: &TempFile, header: SnapshotHeader) -> Result<SnapshotFile, SnapshotError> {
         let id = header.last_log_id.unwrap_or_default();
         let name = format!("{:020}-{:020}-{:020}.{EXTENSION}", id.index, id.term, id.node);
         let path = self.dir.join(name);
-        fs::rename(&temporary.0, &path).map_err(io_error("rename", &path))?;
+        fs::rename(&temp_file.0, &path).map_err(io_error("rename", &path))?;
         sync_dir(&self.dir).map_err(io_error("sync the directory containing", &path))?;
         // On failure, pruning is retried after the next snapshot.
         if let Err(error) = self.prune() {

@@ -289,9 +289,9 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             (self.snapshots.clone(), self.last_applied, self.membership.clone());
         let open = Arc::downgrade(&self.published);
         let store = move || state_snapshot::store(&snapshots, &state, last_applied, &membership);
-        let built = run_low_priority(move || retry_transient(&open, "build", store)).await;
+        let result = run_low_priority(move || retry_transient(&open, "build", store)).await;
         let file =
-            built.map_err(snapshot_error(ErrorVerb::Write))?.map_err(snapshot_error(ErrorVerb::Write))?;
+            result.map_err(snapshot_error(ErrorVerb::Write))?.map_err(snapshot_error(ErrorVerb::Write))?;
         let counters = &self.published.snapshots;
         counters.built.fetch_add(1, Ordering::Relaxed);
         let micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);

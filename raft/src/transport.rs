@@ -25,7 +25,7 @@ pub(crate) use raft_network::{APPEND_TIMEOUT, Network};
 
 /// Maximum message size in bytes. Append requests are capped at 256 KiB and batches at 128 KiB, unless a single entry
 /// or command is larger.
-pub(crate) const MESSAGE_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const MAX_MESSAGE_BYTES: usize = 16 * 1024 * 1024;
 /// Per-stream flow control window. Must be large enough to send a batch without waiting for the receiver.
 pub(crate) const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 /// Per-connection flow control window.
@@ -49,9 +49,9 @@ pub(crate) fn member_name(cluster: &str) -> String {
 pub(crate) fn parse_node_name(name: &str, cluster: &str) -> Option<NodeId> {
     let id =
         name.strip_prefix("node-")?.strip_suffix(".tessera")?.strip_suffix(cluster)?.strip_suffix('.')?;
-    let canonical =
+    let is_canonical =
         !id.is_empty() && id.bytes().all(|b| b.is_ascii_digit()) && (id == "0" || !id.starts_with('0'));
-    if canonical { id.parse().ok() } else { None }
+    if is_canonical { id.parse().ok() } else { None }
 }
 
 impl From<LogId> for proto::LogId {

@@ -49,9 +49,9 @@ fn error(call: &Call, code: u16, message: &str) -> Reply {
 }
 
 /// Adds the members of one object to another.
-fn merge(object: &mut Value, more: Value) {
-    if let (Value::Object(object), Value::Object(more)) = (object, more) {
-        object.extend(more);
+fn merge(object: &mut Value, extra: Value) {
+    if let (Value::Object(object), Value::Object(extra)) = (object, extra) {
+        object.extend(extra);
     }
 }
 
@@ -73,11 +73,11 @@ fn normalize(mut call: Call, action: &str) -> Call {
 /// Token types whose names differ, as (Tessera, privacyIDEA).
 const TOKEN_TYPE_ALIASES: [(&str, &str); 2] = [("hmac", "hotp"), ("fido2", "webauthn")];
 
-fn privacyidea_type(ours: &str) -> String {
+fn privacyidea_type(token_type: &str) -> String {
     TOKEN_TYPE_ALIASES
         .iter()
-        .find(|(known, _)| known.eq_ignore_ascii_case(ours))
-        .map_or(ours, |(_, theirs)| theirs)
+        .find(|(known, _)| known.eq_ignore_ascii_case(token_type))
+        .map_or(token_type, |(_, theirs)| theirs)
         .to_lowercase()
 }
 

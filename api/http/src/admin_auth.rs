@@ -36,7 +36,7 @@ pub enum AccessError {
     Run(tessera_node::RunError),
 }
 
-fn bearer(headers: &HeaderMap) -> Option<&str> {
+fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let (scheme, key) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| key.trim())
 }
@@ -79,14 +79,14 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         Access::AdminLocal(_) | Access::Open | Access::User | Access::Monitoring => node.store().view(),
     };
     // Web pages do not accept API keys, because one page can perform actions from several scopes.
-    if let Some(key) = bearer(&parts.headers).filter(|_| !endpoint.is_page) {
+    if let Some(key) = bearer_token(&parts.headers).filter(|_| !endpoint.is_page) {
         return check_api_key_access(call, endpoint, &*state, key);
     }
     if let Some(token) =
         privacyidea_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
     {
-        let checked = ScopedToken::PRIVACYIDEA.check(&*state, &node.keyring(), token, node.store().now());
-        let mut claims = checked.map_err(|_| AccessError::NotAuthenticated)?;
+        let result = ScopedToken::PRIVACYIDEA.check(&*state, &node.keyring(), token, node.store().now());
+        let mut claims = result.map_err(|_| AccessError::NotAuthenticated)?;
         if !call.shared.revalidations.allows(node, &mut claims).await {
             return Err(AccessError::NotAuthenticated);
         }
@@ -157,15 +157,16 @@ fn check_api_key_access(
 
 /// Checks monitoring access against the local state, because monitoring matters most when quorum is lost.
 fn check_monitoring_access(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
-    if let Some(key) = bearer(&parts.headers) {
+    if let Some(key) = bearer_token(&parts.headers) {
         let state = call.shared.node.store().view();
         return check_api_key_access(call, endpoint, &*state, key);
     }
     let client =
         throttle::client_address(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);
     // If an untrusted peer sends forwarding headers, it is a proxy and the real client address is unknown.
-    let forwarded = parts.headers.contains_key("x-forwarded-for") || parts.headers.contains_key("forwarded");
-    let is_known = !forwarded || client != call.peer.to_canonical();
+    let is_forwarded =
+        parts.headers.contains_key("x-forwarded-for") || parts.headers.contains_key("forwarded");
+    let is_known = !is_forwarded || client != call.peer.to_canonical();
     let clients = &call.shared.settings.metrics_clients;
     let allowed = is_known && clients.iter().any(|network| network.contains(client));
     if allowed { Ok(()) } else { Err(AccessError::MetricsForbidden) }
@@ -175,7 +176,7 @@ fn check_monitoring_access(call: &mut Call, endpoint: &Endpoint, parts: &Parts) 
 /// request is still authenticated later.
 pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool {
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    if let Some(key) = bearer(&parts.headers) {
+    if let Some(key) = bearer_token(&parts.headers) {
         return VerifiedApiKey::verify(&*state, key, now).is_some();
     }
     // The body, which may hold the CSRF token, has not been read yet, so skip the CSRF check.
@@ -189,8 +190,8 @@ pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool
 }
 
 /// Audits a denied request and builds its reply.
-pub(crate) async fn deny(call: &Call, denied: AccessError, errors: HttpErrors<'_>) -> Reply {
-    let (refusal, status) = match denied {
+pub(crate) async fn deny(call: &Call, denial: AccessError, errors: HttpErrors<'_>) -> Reply {
+    let (refusal, status) = match denial {
         AccessError::Run(error) => return error::reply_for_run_error(&error),
         AccessError::MetricsForbidden => return plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN),
         AccessError::NotAuthenticated if call.caller.action.starts_with("userservice/") => {
@@ -263,7 +264,7 @@ mod tests {
         let parse = |value: &'static str| {
             let mut headers = HeaderMap::new();
             headers.insert(AUTHORIZATION, http::HeaderValue::from_static(value));
-            bearer(&headers).map(str::to_owned)
+            bearer_token(&headers).map(str::to_owned)
         };
         assert_eq!(parse("Bearer tsk.a.b").as_deref(), Some("tsk.a.b"));
         assert_eq!(parse("bearer  tsk.a.b").as_deref(), Some("tsk.a.b"));

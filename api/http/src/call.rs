@@ -55,8 +55,8 @@ pub struct Call {
 
 impl Call {
     /// Extends the request timeout to allow for time spent waiting on the user.
-    pub fn extend_timeout(&self, longest: Duration) {
-        self.timeout.extend(longest);
+    pub fn extend_timeout(&self, extra: Duration) {
+        self.timeout.extend(extra);
     }
 
     /// Runs a request on the node.
@@ -148,8 +148,8 @@ impl Call {
             self.caller.action
         );
         debug_assert!(self.access.is_administrative(), "this path has no write rate limit");
-        let listed = self.shared.node.run_list(request, self.caller.clone()).await;
-        let (reply, pinned) = listed.map_err(Failure::Run)?;
+        let result = self.shared.node.run_list(request, self.caller.clone()).await;
+        let (reply, pinned) = result.map_err(Failure::Run)?;
         Ok((reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })?, pinned))
     }
 

@@ -85,8 +85,8 @@ impl<'a> AddressSources<'a> {
             return None;
         }
         let x_forwarded_for = self.settings.trusts_x_forwarded_for();
-        let standard = if self.settings.trusts_forwarded() { self.forwarded(&proxies) } else { None };
-        standard.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
+        let from_forwarded = if self.settings.trusts_forwarded() { self.forwarded(&proxies) } else { None };
+        from_forwarded.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
     }
 
     fn header_values(self, name: &HeaderName) -> Vec<&'a str> {
@@ -290,12 +290,12 @@ mod tests {
 
     #[test]
     fn network_syntax_is_validated() {
-        for wrong in ["", "10.0.0.0/33", "10.0.0/8", "2001:db8::/129", "10.0.0.0/-1", "host"] {
-            assert!(wrong.parse::<Network>().is_err(), "{wrong}");
+        for invalid in ["", "10.0.0.0/33", "10.0.0/8", "2001:db8::/129", "10.0.0.0/-1", "host"] {
+            assert!(invalid.parse::<Network>().is_err(), "{invalid}");
         }
-        let everything: Network = "0.0.0.0/0".parse().unwrap();
-        assert!(everything.contains("255.1.2.3".parse().unwrap()));
-        assert!(!everything.contains("2001:db8::1".parse().unwrap()));
+        let all_ipv4: Network = "0.0.0.0/0".parse().unwrap();
+        assert!(all_ipv4.contains("255.1.2.3".parse().unwrap()));
+        assert!(!all_ipv4.contains("2001:db8::1".parse().unwrap()));
         let v6: Network = "2001:db8::/32".parse().unwrap();
         assert!(
             v6.contains("2001:db8:ffff::1".parse().unwrap()) && !v6.contains("2001:db9::1".parse().unwrap())

@@ -15,7 +15,7 @@ const CONNECTIONS_MAX: u64 = 16_384;
 /// File descriptors that client connections may not use.
 const RESERVED_FDS: u64 = 256;
 /// When the limit is reached, connections that have never sent a request are evicted after this idle time.
-const UNUSED_TIMEOUT: Duration = Duration::from_secs(2);
+const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// When the limit is reached, other connections are evicted after this idle time. Load balancers keep them open.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -60,14 +60,15 @@ impl ConnectionLimit {
         while full.wait_for(|full| *full).await.is_ok() {
             match connection.time_until_evictable() {
                 Some(left) if left.is_zero() => return,
-                left => tokio::time::sleep(left.unwrap_or(UNUSED_TIMEOUT)).await,
+                left => tokio::time::sleep(left.unwrap_or(FIRST_REQUEST_TIMEOUT)).await,
             }
         }
     }
 }
 
-fn max_connections(files: Option<u64>) -> usize {
-    let available = files.map_or(CONNECTIONS_MAX, |files| files.saturating_sub(RESERVED_FDS).max(files / 2));
+fn max_connections(fd_limit: Option<u64>) -> usize {
+    let available =
+        fd_limit.map_or(CONNECTIONS_MAX, |fd_limit| fd_limit.saturating_sub(RESERVED_FDS).max(fd_limit / 2));
     usize::try_from(available.min(CONNECTIONS_MAX)).unwrap_or(usize::MAX)
 }
 
@@ -114,7 +115,7 @@ impl Activity {
 
     /// Returns the time until the connection may be evicted, or `None` during a request.
     fn time_until_evictable(&self) -> Option<Duration> {
-        self.remaining(if self.was_used() { KEEP_ALIVE_TIMEOUT } else { UNUSED_TIMEOUT })
+        self.remaining(if self.was_used() { KEEP_ALIVE_TIMEOUT } else { FIRST_REQUEST_TIMEOUT })
     }
 
     fn remaining(&self, allowed: Duration) -> Option<Duration> {
@@ -140,11 +141,11 @@ mod tests {
         let connections = ConnectionLimit::new(1);
         let first = connections.acquire().await.unwrap();
         let (unused, busy) = (Activity::new(), Activity::new());
-        *unused.idle_since.lock().unwrap() = Instant::now().checked_sub(UNUSED_TIMEOUT);
+        *unused.idle_since.lock().unwrap() = Instant::now().checked_sub(FIRST_REQUEST_TIMEOUT);
         busy.request_started();
-        let soon = Duration::from_millis(20);
+        let short_wait = Duration::from_millis(20);
         assert!(
-            tokio::time::timeout(soon, connections.wait_for_eviction(&unused)).await.is_err(),
+            tokio::time::timeout(short_wait, connections.wait_for_eviction(&unused)).await.is_err(),
             "no connection is waiting"
         );
 
@@ -154,13 +155,13 @@ mod tests {
         });
         connections.wait_for_eviction(&unused).await;
         assert!(
-            tokio::time::timeout(soon, connections.wait_for_eviction(&busy)).await.is_err(),
+            tokio::time::timeout(short_wait, connections.wait_for_eviction(&busy)).await.is_err(),
             "a request is in progress"
         );
         drop(first);
         assert!(waiting.await.unwrap());
         assert!(
-            tokio::time::timeout(soon, connections.wait_for_eviction(&unused)).await.is_err(),
+            tokio::time::timeout(short_wait, connections.wait_for_eviction(&unused)).await.is_err(),
             "no connection is waiting"
         );
     }

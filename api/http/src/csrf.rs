@@ -7,9 +7,9 @@ use crate::call::Call;
 /// Returns true if the request carries the session's CSRF token. Links never do, so following one from an email cannot
 /// delete a token.
 pub fn has_valid_token(call: &Call) -> bool {
-    let sent = call.params.control().csrf_token.as_deref().unwrap_or_default();
+    let submitted = call.params.control().csrf_token.as_deref().unwrap_or_default();
     let expected = call.session.as_ref().map(|session| session.claims.csrf.as_str()).unwrap_or_default();
-    !expected.is_empty() && constant_time_eq(sent.as_bytes(), expected.as_bytes())
+    !expected.is_empty() && constant_time_eq(submitted.as_bytes(), expected.as_bytes())
 }
 
 /// Removes the `action` parameter unless the CSRF token is valid.

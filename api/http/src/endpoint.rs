@@ -77,10 +77,12 @@ impl Access {
     }
 
     /// Returns true if the route declares the permission that the handler's request needs.
-    pub(crate) fn covers(self, needed: Option<SystemRight>) -> bool {
+    pub(crate) fn covers(self, required: Option<SystemRight>) -> bool {
         match self {
-            Self::Open | Self::User | Self::Monitoring => needed.is_none(),
-            Self::Admin(right) | Self::AdminLocal(right) => needed.is_none_or(|needed| right.covers(needed)),
+            Self::Open | Self::User | Self::Monitoring => required.is_none(),
+            Self::Admin(right) | Self::AdminLocal(right) => {
+                required.is_none_or(|required| right.covers(required))
+            }
         }
     }
 }
@@ -95,14 +97,14 @@ pub struct Endpoint {
     /// Whether the endpoint serves HTML pages. Errors are then pages too, and forms always carry the CSRF token.
     pub is_page: bool,
     /// Whether the path has parameters such as `{serial}`.
-    pub(crate) has_pattern: bool,
+    pub(crate) has_path_params: bool,
     pub metrics: EndpointMetrics,
 }
 
 impl RequestClass {
-    pub(crate) const fn timeout(self, ordinary: Duration) -> Duration {
+    pub(crate) const fn timeout(self, default: Duration) -> Duration {
         match self {
-            Self::Form => ordinary,
+            Self::Form => default,
             Self::File => UPLOAD_TIMEOUT,
             Self::Listing => LISTING_TIMEOUT,
         }

@@ -161,7 +161,7 @@ impl Doc {
     }
 
     /// Returns true if the parameter is documented. Case-insensitive.
-    pub fn documents(&self, name: &str) -> bool {
+    pub fn has_param(&self, name: &str) -> bool {
         self.extra_params.is_some() || self.all_params().any(|param| param.name.eq_ignore_ascii_case(name))
     }
 }

@@ -95,7 +95,7 @@ impl Failure {
     }
 
     /// Sets the reply `id` to 0, as a few LinOTP endpoints do.
-    pub fn with_id_0(self) -> Self {
+    pub fn with_zero_id(self) -> Self {
         match self {
             Self::Refused { refusal, .. } => Self::Refused { refusal, id: 0 },
             other @ (Self::Unaudited(_) | Self::Status { .. } | Self::Run(_)) => other,
@@ -113,7 +113,7 @@ pub fn reply_for_run_error(error: &RunError) -> Reply {
 }
 
 /// Renders the error page for unparsable parameters.
-pub(crate) fn malformed(problem: DecodeError) -> Reply {
+pub(crate) fn malformed_reply(problem: DecodeError) -> Reply {
     let status = match problem {
         DecodeError::Json | DecodeError::Multipart => StatusCode::BAD_REQUEST,
         DecodeError::TooMany => StatusCode::PAYLOAD_TOO_LARGE,
@@ -148,15 +148,14 @@ impl HttpErrors<'_> {
 
     /// Renders an error as JSON, or as an error page if the client requested one. `forced_status` overrides the
     /// requested status.
-    pub fn reply(self, refusal: &Refusal, id: u64, forced: Option<StatusCode>) -> Reply {
+    pub fn reply(self, refusal: &Refusal, id: u64, forced_status: Option<StatusCode>) -> Reply {
         let (code, message) = (code(refusal), &message(refusal));
         let cause =
             if let Refusal::ResolverFailed(failure) = refusal { Some(failure.cause.code()) } else { None };
         match self.status(code) {
-            Some(requested) => error_page(forced.unwrap_or(requested), requested, code, message),
-            None => {
-                reply::failure_with_cause(code, message, cause, id).status(forced.unwrap_or(StatusCode::OK))
-            }
+            Some(requested) => error_page(forced_status.unwrap_or(requested), requested, code, message),
+            None => reply::failure_with_cause(code, message, cause, id)
+                .status(forced_status.unwrap_or(StatusCode::OK)),
         }
     }
 }
@@ -221,10 +220,10 @@ mod tests {
 
     #[test]
     fn httperror_selects_the_http_status() {
-        let status = |requested, limited_to, code| {
-            HttpErrors { requested, allowed_codes: limited_to }.status(code).map(|s| s.as_u16())
+        let status = |requested, allowed_codes, code| {
+            HttpErrors { requested, allowed_codes }.status(code).map(|s| s.as_u16())
         };
-        for (requested, limited_to, code, expected) in [
+        for (requested, allowed_codes, code, expected) in [
             (None, None, 905, None),
             (Some("403"), None, 905, Some(403)),
             (Some("418"), None, -311, Some(418)),
@@ -238,7 +237,11 @@ mod tests {
             (Some("403"), Some("-311"), -311, Some(403)),
             (Some("403"), Some(""), 905, Some(403)),
         ] {
-            assert_eq!(status(requested, limited_to, code), expected, "{requested:?} {limited_to:?} {code}");
+            assert_eq!(
+                status(requested, allowed_codes, code),
+                expected,
+                "{requested:?} {allowed_codes:?} {code}"
+            );
         }
     }
 

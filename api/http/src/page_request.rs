@@ -97,8 +97,8 @@ pub fn local_redirect(address: &str) -> Option<&str> {
     under_prefix("/manage/", address)
 }
 
-fn under_prefix<'a>(home: &str, address: &'a str) -> Option<&'a str> {
-    let is_own = address.starts_with(home) && address.bytes().all(|byte| byte.is_ascii_graphic());
+fn under_prefix<'a>(prefix: &str, address: &'a str) -> Option<&'a str> {
+    let is_own = address.starts_with(prefix) && address.bytes().all(|byte| byte.is_ascii_graphic());
     (is_own && !address.contains('\\')).then_some(address)
 }
 

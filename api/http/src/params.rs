@@ -118,7 +118,7 @@ impl Params {
     }
 
     pub(crate) fn is_documented(&self, name: &str) -> bool {
-        self.doc.is_none_or(|doc| doc.documents(name))
+        self.doc.is_none_or(|doc| doc.has_param(name))
     }
 
     fn value(&self, name: &str) -> Option<&Value> {

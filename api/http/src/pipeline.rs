@@ -149,12 +149,12 @@ async fn handle(
         page_request: page_request.clone(),
         timeout: Arc::clone(timeout),
     };
-    let admitted = admin_auth::admit(&mut call, endpoint, &parts).await;
+    let auth_result = admin_auth::admit(&mut call, endpoint, &parts).await;
     // Reload the state after the read barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
     let errors =
         HttpErrors { requested: httperror.as_deref(), allowed_codes: configuration.settings.text("errors") };
-    if let Err(denied) = admitted {
+    if let Err(denied) = auth_result {
         if endpoint.is_page && matches!(denied, AccessError::NotAuthenticated) {
             return page_request.redirect_to_login();
         }

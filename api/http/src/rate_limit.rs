@@ -20,7 +20,7 @@ use sha2::{Digest as _, Sha256};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::LoginSubject;
 use tessera_core::settings::Settings;
-use tessera_core::user_input::composed;
+use tessera_core::user_input::to_nfc;
 
 use self::refunds::Refunds;
 use crate::client_address::Network;
@@ -30,7 +30,7 @@ use crate::reply::{Reply, plain_page};
 
 /// The maximum number of tracked clients and users. Each entry takes about 100 bytes.
 const TRACKED_KEYS_MAX: usize = 100_000;
-const MINUTE_MICROS: u64 = 60_000_000;
+const MICROS_PER_MINUTE: u64 = 60_000_000;
 
 /// Failure rate limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ pub struct FailureLimiter {
 }
 
 /// Returns true if a path can be used to guess credentials. Health probes are excluded, as their result is fixed.
-pub fn allows_guessing(path: &str) -> bool {
+pub fn is_brute_force_target(path: &str) -> bool {
     let probe = matches!(path, "/validate/ok" | "/validate/fail" | "/validate/initialize");
     (path.starts_with("/validate/") && !probe)
         || is_admin_login(path)
@@ -141,7 +141,7 @@ fn hash(kind: &str, names: &[&str]) -> [u8; 16] {
     let mut hash = Sha256::new();
     hash.update(kind);
     for name in names {
-        for word in composed(name).split_whitespace() {
+        for word in to_nfc(name).split_whitespace() {
             hash.update(word.to_lowercase());
             hash.update(" ");
         }
@@ -229,7 +229,7 @@ impl FailureLimiter {
             LimitKey::Client(_, prefix) => self.limits.client_refusals.saturating_mul(multiplier(prefix)),
             LimitKey::Name(_) | LimitKey::User(_) => self.limits.user_refusals,
         };
-        MINUTE_MICROS.checked_div(per_minute)
+        MICROS_PER_MINUTE.checked_div(per_minute)
     }
 
     fn now(&self) -> u64 {
@@ -245,7 +245,7 @@ impl FailureLimiter {
         let free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
         keys.iter().find_map(|key| {
             let left = free_at.get(key)?.saturating_sub(now);
-            let allowed = MINUTE_MICROS.saturating_sub(self.failure_cost(*key)?);
+            let allowed = MICROS_PER_MINUTE.saturating_sub(self.failure_cost(*key)?);
             (left > allowed).then(|| (*key, Duration::from_micros(left.saturating_sub(allowed))))
         })
     }
@@ -295,16 +295,16 @@ fn multiplier(prefix: u8) -> u64 {
 }
 
 /// Builds a 429 reply with `Retry-After` (RFC 6585 section 4).
-pub(crate) fn throttled_reply(key: LimitKey, time: Duration) -> Reply {
+pub(crate) fn throttled_reply(key: LimitKey, wait: Duration) -> Reply {
     let source = match key {
         LimitKey::Client(..) => "from this address",
         LimitKey::Name(_) | LimitKey::User(_) => "for this user",
     };
-    too_many_requests(&format!("failed logins {source}"), time)
+    too_many_requests(&format!("failed logins {source}"), wait)
 }
 
-fn too_many_requests(description: &str, time: Duration) -> Reply {
-    let seconds = time.as_secs().saturating_add(1);
+fn too_many_requests(description: &str, wait: Duration) -> Reply {
+    let seconds = wait.as_secs().saturating_add(1);
     let text = format!("Too many {description}. Try again in {seconds} seconds.");
     plain_page(StatusCode::TOO_MANY_REQUESTS, &text).header(RETRY_AFTER, HeaderValue::from(seconds))
 }

@@ -39,8 +39,8 @@ impl RequestId {
 }
 
 fn is_safe_to_log(text: &str) -> bool {
-    let sane = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':');
-    !text.is_empty() && text.len() <= LENGTH_MAX && text.bytes().all(sane)
+    let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':');
+    !text.is_empty() && text.len() <= LENGTH_MAX && text.bytes().all(is_safe)
 }
 
 #[cfg(test)]

@@ -106,9 +106,16 @@ impl RouteTable {
             return self;
         }
         let metrics = self.shared.metrics.endpoint(path);
-        let (guarded, has_pattern) = (rate_limit::allows_guessing(path), path.contains('{'));
-        let endpoint =
-            Endpoint { methods, access, doc, is_rate_limited: guarded, is_page, has_pattern, metrics };
+        let (is_rate_limited, has_pattern) = (rate_limit::is_brute_force_target(path), path.contains('{'));
+        let endpoint = Endpoint {
+            methods,
+            access,
+            doc,
+            is_rate_limited,
+            is_page,
+            has_path_params: has_pattern,
+            metrics,
+        };
         let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
         let service = service_fn(move |request| serve_route(route.clone(), request).map(Ok::<_, Infallible>));
         self.router = self.router.route(path, any_service(service));

@@ -38,7 +38,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long idle connections may still send a request after the listener closes.
 const LINGER: Duration = Duration::from_millis(300);
 /// Pause after a failed accept (too many open files), so that the loop does not spin.
-pub const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+pub const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
 const CLOSE: HeaderValue = HeaderValue::from_static("close");
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
@@ -87,7 +87,7 @@ async fn run(
     let (close, closing) = watch::channel(false);
     let limit = ConnectionLimit::from_rlimit();
     let mut connections = JoinSet::new();
-    let start = |connections: &mut JoinSet<()>, (stream, peer, permit): Accepted| {
+    let start = |connections: &mut JoinSet<()>, (stream, peer, permit): AcceptedSocket| {
         let (tls, routes) = (tls.clone(), routes.clone());
         let control = ConnectionControl {
             serving: serving.clone(),
@@ -111,7 +111,7 @@ async fn run(
             () = &mut stop => break,
             accepted = accept(&listener, &limit) => match accepted {
                 Some(accepted) => start(&mut connections, accepted),
-                None => tokio::time::sleep(ACCEPT_PAUSE).await,
+                None => tokio::time::sleep(ACCEPT_BACKOFF).await,
             },
             Some(_) = connections.join_next() => {}
         }
@@ -140,9 +140,9 @@ struct ConnectionControl {
     head_timeout: Duration,
 }
 
-type Accepted = (TcpStream, SocketAddr, OwnedSemaphorePermit);
+type AcceptedSocket = (TcpStream, SocketAddr, OwnedSemaphorePermit);
 
-async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<Accepted> {
+async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<AcceptedSocket> {
     let permit = limit.acquire().await?;
     match listener.accept().await {
         Ok((stream, peer)) => Some((stream, canonical(peer), permit)),
@@ -290,7 +290,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_millis(200);
 
     /// Reads until the server closes the connection. The handler takes longer than the head timeout.
-    async fn read_until_closed(sent: &str) -> String {
+    async fn read_until_closed(request: &str) -> String {
         let (_serve, serving) = watch::channel(ServerState::Normal);
         let (_close, closing) = watch::channel(false);
         let phase = ConnectionControl {
@@ -301,7 +301,7 @@ mod tests {
         };
         let routes = axum::Router::new().fallback(async || sleep(LIMIT * 2).await).into();
         let (mut client, stream) = duplex(4096);
-        client.write_all(sent.as_bytes()).await.unwrap();
+        client.write_all(request.as_bytes()).await.unwrap();
         tokio::spawn(serve_http(stream, ([127, 0, 0, 1], 1).into(), routes, phase));
         let mut read = String::new();
         timeout(Duration::from_secs(60), client.read_to_string(&mut read)).await.unwrap().unwrap();

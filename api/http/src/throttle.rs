@@ -48,12 +48,12 @@ struct GuardObservations {
     /// The subject whose credential was verified.
     verified: Option<LimitKey>,
     has_issued_challenge: bool,
-    throttled: Option<Throttled>,
+    throttled: Option<ThrottleReason>,
 }
 
 /// The limit that blocked a request, and the time to wait.
 #[derive(Clone, Copy, Debug)]
-enum Throttled {
+enum ThrottleReason {
     Failures(LimitKey, Duration),
     Writes(Duration),
 }
@@ -118,12 +118,12 @@ pub(crate) fn caller_rate_limited(
 ) -> Option<Reply> {
     let administrator = caller.administrator.as_ref().filter(|_| !keys.is_empty())?;
     let user_id = UserId::from(administrator.login.as_str());
-    let own = rate_limit::subject_key(&LoginSubject::User(Owner {
+    let caller_key = rate_limit::subject_key(&LoginSubject::User(Owner {
         resolver: administrator.resolver.clone(),
         user_id,
     }));
-    keys.push(own);
-    rate_limited(shared, &[own])
+    keys.push(caller_key);
+    rate_limited(shared, &[caller_key])
 }
 
 /// Records a request's outcome. Returns a replacement reply if the request was throttled.
@@ -139,14 +139,14 @@ pub fn record_outcome(
 ) -> Option<Reply> {
     let mut observed = limit_state.observed();
     match observed.throttled {
-        Some(Throttled::Failures(key, time)) => {
+        Some(ThrottleReason::Failures(key, time)) => {
             shared.failures.record_alias(&keys, key);
             keys.retain(|key| matches!(key, LimitKey::Client(..)));
             shared.failures.record_failure(&keys, &[]);
             shared.metrics.record_limit_exceeded(key.into());
             return Some(rate_limit::throttled_reply(key, time));
         }
-        Some(Throttled::Writes(time)) => {
+        Some(ThrottleReason::Writes(time)) => {
             shared.metrics.record_limit_exceeded(Limit::Writes);
             return Some(writes::throttled_reply(time));
         }

@@ -29,11 +29,11 @@ impl RequestTimeout {
             if let Ok(reply) = timeout_at(begin + total, future.as_mut()).await {
                 return Ok(reply);
             }
-            let granted = limit.saturating_add(Duration::from_millis(self.0.load(Ordering::Relaxed)));
-            if granted <= total {
+            let total_limit = limit.saturating_add(Duration::from_millis(self.0.load(Ordering::Relaxed)));
+            if total_limit <= total {
                 return Err(total);
             }
-            total = granted;
+            total = total_limit;
         }
     }
 }
@@ -53,11 +53,11 @@ mod tests {
     async fn timeout_includes_extensions() {
         let timeout = RequestTimeout::default();
         assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT));
-        let waits_for_user = async {
+        let slow_handler = async {
             timeout.extend(LIMIT * 10_000);
             sleep(LIMIT * 3).await;
         };
-        assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(waits_for_user)).await, Ok(()));
+        assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(slow_handler)).await, Ok(()));
         let timeout = RequestTimeout::default();
         timeout.extend(LIMIT);
         assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT * 2));

@@ -86,8 +86,8 @@ pub struct BodyBuffer {
 }
 
 impl BodyBuffer {
-    pub fn new(announced: usize) -> Self {
-        Self { full: Vec::new(), last: Vec::with_capacity(announced.min(MIB)) }
+    pub fn new(declared_len: usize) -> Self {
+        Self { full: Vec::new(), last: Vec::with_capacity(declared_len.min(MIB)) }
     }
 
     pub(crate) const fn len(&self) -> usize {
@@ -110,8 +110,8 @@ impl BodyBuffer {
             return self.last;
         }
         let mut buffer = Vec::with_capacity(self.len());
-        for piece in self.full.into_iter().chain([self.last]) {
-            buffer.extend_from_slice(&piece);
+        for chunk in self.full.into_iter().chain([self.last]) {
+            buffer.extend_from_slice(&chunk);
         }
         buffer
     }
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn buffer_grows_with_received_not_announced_bytes() {
+    fn buffer_grows_only_as_bytes_arrive() {
         let sent: Vec<u8> = (0..=250).cycle().take(3 * MIB + 5).collect();
         for (length, step) in
             [(0, 1), (9, 1), (MIB, MIB), (MIB + 1, 4096), (3 * MIB + 5, 65_000), (3 * MIB, 3 * MIB)]
@@ -186,8 +186,8 @@ mod tests {
             let mut body = BodyBuffer::new(100 * MIB);
             for data in sent[..length].chunks(step) {
                 body.add(data);
-                let taken: usize = body.full.iter().chain([&body.last]).map(Vec::capacity).sum();
-                assert!(taken < body.len() + MIB, "{taken} for {}", body.len());
+                let allocated: usize = body.full.iter().chain([&body.last]).map(Vec::capacity).sum();
+                assert!(allocated < body.len() + MIB, "{allocated} for {}", body.len());
             }
             assert_eq!(body.len(), length);
             assert!(body.into_vec() == sent[..length], "{length} in steps of {step}");

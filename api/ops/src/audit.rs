@@ -16,13 +16,13 @@ use tessera_node::ListPermits;
 use tessera_node::audit::{AuditLogReader, SearchError, SearchResult};
 
 /// Strips the quotes that the audit log displays around administrator names.
-fn unquoted(pattern: &str) -> &str {
+fn strip_quotes(pattern: &str) -> &str {
     pattern.strip_prefix('\'').and_then(|inner| inner.strip_suffix('\'')).unwrap_or(pattern)
 }
 
 /// Builds a pattern for each spelling of `text`. Usernames are stored normalised, but old rows hold them as typed.
 pub fn patterns(column: Column, text: &str, pattern: fn(&str) -> Pattern) -> Vec<Pattern> {
-    let text = if column == Column::Administrator { unquoted(text) } else { text };
+    let text = if column == Column::Administrator { strip_quotes(text) } else { text };
     unicode_forms(text).iter().map(|text| pattern(text)).collect()
 }
 
@@ -41,7 +41,7 @@ pub async fn find(call: &Call, query: Query) -> Result<(AuditLogReader, SearchRe
     match call.run(ViewAudit { problem }).await {
         Ok(()) => Ok((audit_log, found, permits)),
         Err(failure @ Failure::Refused { refusal: Refusal::AuditSearchFailed(_), .. }) => {
-            Err(failure.with_id_0())
+            Err(failure.with_zero_id())
         }
         Err(failure) => Err(failure),
     }

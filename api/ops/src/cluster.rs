@@ -57,13 +57,13 @@ fn refused(reason: impl std::fmt::Display) -> Failure {
 #[must_use]
 pub fn node_list(language: Language, nodes: &[u64]) -> String {
     let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
-    let and = language.say(" and ", " und ");
-    let listed = match ids.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{}{and}{last}", others.join(", ")),
+    let conjunction = language.say(" and ", " und ");
+    let id_list = match ids.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{}{conjunction}{last}", others.join(", ")),
         _ => ids.concat(),
     };
     match nodes.len() {
-        1 => say!(language, "node {listed}", "Knoten {listed}"),
-        _ => say!(language, "nodes {listed}", "Knoten {listed}"),
+        1 => say!(language, "node {id_list}", "Knoten {id_list}"),
+        _ => say!(language, "nodes {id_list}", "Knoten {id_list}"),
     }
 }

@@ -81,7 +81,7 @@ fn names(objects: &[impl ToString]) -> Vec<String> {
 
 /// Quotes a name for the shell. Users paste these commands, so names must not allow injection.
 fn shell_quote(name: &str) -> String {
-    let is_plain = name.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-.@".contains(letter));
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.@".contains(c));
     if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
 }
 

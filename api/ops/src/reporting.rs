@@ -46,9 +46,9 @@ pub async fn visible_reports(
     Ok((realms, reports.with_filter(is_visible)))
 }
 
-fn is_deleted(deleted: &DeletionWatermarks, number: u64, report: &ReportRowV1) -> bool {
+fn is_deleted(watermarks: &DeletionWatermarks, number: u64, report: &ReportRowV1) -> bool {
     let key = (RealmName::from(&*report.realm), report.status.clone());
-    deleted.deleted.get(&key).is_some_and(|last| number <= *last)
+    watermarks.deleted.get(&key).is_some_and(|last| number <= *last)
 }
 
 /// Deletes the reports for these states that are older than `before`, and returns the count.

@@ -96,14 +96,14 @@ pub fn stream_progress(
         let end = import.run(&mut |reports| sender.send(&json!({ "rows": rows_json(&reports) }))).await;
         sender.send(&match end {
             Ok(()) => json!({ "done": true }),
-            Err(stopped) => stop_line(&stopped),
+            Err(stopped) => interruption_line(&stopped),
         });
     });
     Reply::lines(lines)
 }
 
 /// Builds the final progress line of an interrupted import. Includes a `stop_code` if the error is retryable.
-fn stop_line(error: &ImportJobError) -> Value {
+fn interruption_line(error: &ImportJobError) -> Value {
     // Do not change these messages: existing clients use them to decide whether to retry.
     let (code, message) = match error {
         ImportJobError::Run(RunError::Unavailable) => ("unavailable", "the cluster is not available"),
@@ -170,8 +170,8 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
     let owners = match params.non_empty("owners") {
         None => OwnerMode::default(),
         Some(name) => OwnerMode::find(name).ok_or_else(|| {
-            let known = OwnerMode::ALL.map(OwnerMode::name).join(", ");
-            ReadError::Formatted(format!("owners must be one of {known}"))
+            let modes = OwnerMode::ALL.map(OwnerMode::name).join(", ");
+            ReadError::Formatted(format!("owners must be one of {modes}"))
         })?,
     };
     let start_date = params.text("startdate").unwrap_or_default();
@@ -241,23 +241,27 @@ impl Summary {
         }
     }
 
-    pub fn reply(&self, form: &ImportReplyFormat, dry_run: bool) -> Reply {
+    pub fn reply(&self, reply_format: &ImportReplyFormat, dry_run: bool) -> Reply {
         let (verb, negated) = if dry_run { ("can be", "cannot") } else { ("were", "were not") };
-        let name = if let ImportReplyFormat::Xml(name) = form { format!(" '{name}'") } else { String::new() };
+        let name = if let ImportReplyFormat::Xml(name) = reply_format {
+            format!(" '{name}'")
+        } else {
+            String::new()
+        };
         let mut message = format!("{} tokens {verb} imported from the file{name}", self.imported);
         if self.unchanged > 0 {
             message.push_str(&format!("; {} already existed and are unchanged", self.unchanged));
         }
         if !self.failed.is_empty() {
-            let named: Vec<String> =
+            let details: Vec<String> =
                 self.failed.iter().take(LISTED_FAILURES_MAX).map(ToString::to_string).collect();
-            message.push_str(&format!("; {} {negated}: {}", self.failed.len(), named.join("; ")));
+            message.push_str(&format!("; {} {negated}: {}", self.failed.len(), details.join("; ")));
         }
         let mut options = vec![("imported", self.imported.to_string())];
         if !self.failed.is_empty() {
             options.push(("failed", self.failed.len().to_string()));
         }
-        match form {
+        match reply_format {
             ImportReplyFormat::Xml(_) => xml_success(&message, &options),
             ImportReplyFormat::Json | ImportReplyFormat::Lines => {
                 let mut detail = json!({ "imported": self.imported, "failed": failures(&self.failed) });
@@ -302,8 +306,11 @@ mod tests {
             (RunError::OutcomeUnknown, "outcome_unknown", "the outcome of the request is not known"),
             (RunError::Busy, "busy", "the node is busy"),
         ] {
-            assert_eq!(stop_line(&error.into()), json!({"done": false, "error": message, "stop_code": code}));
+            assert_eq!(
+                interruption_line(&error.into()),
+                json!({"done": false, "error": message, "stop_code": code})
+            );
         }
-        assert_eq!(stop_line(&ImportJobError::Refused(Refusal::NoSession)).get("stop_code"), None);
+        assert_eq!(interruption_line(&ImportJobError::Refused(Refusal::NoSession)).get("stop_code"), None);
     }
 }

@@ -60,7 +60,7 @@ impl Server {
         self.in_flight.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn has_open_requests(&self) -> bool {
+    pub(crate) fn has_pending_requests(&self) -> bool {
         !self.in_flight().is_empty()
     }
 
@@ -108,11 +108,11 @@ impl Server {
             Signature::Invalid => return Err(DropReason::WrongSecret),
         }
         let identity = (peer, packet.identifier, packet.authenticator);
-        let mut open = self.in_flight();
-        if open.len() >= IN_FLIGHT_MAX || self.is_stopped.load(Ordering::Relaxed) {
+        let mut in_flight = self.in_flight();
+        if in_flight.len() >= IN_FLIGHT_MAX || self.is_stopped.load(Ordering::Relaxed) {
             return Err(DropReason::Busy);
         }
-        if !open.insert(identity) {
+        if !in_flight.insert(identity) {
             return Err(DropReason::Duplicate);
         }
         let (client, realm) = (client.name.clone(), client.record.realm.clone());

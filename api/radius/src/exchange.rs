@@ -99,10 +99,10 @@ impl AdmittedRequest {
         limit_state: &LimitState,
     ) -> Result<RadiusAnswer, RunError> {
         let verdict = self.decide(login.clone(), caller, limit_state).await?;
-        let Some((token, seconds)) = verdict.awaited_push() else { return Ok(verdict.into()) };
+        let Some((token, seconds)) = verdict.pending_push() else { return Ok(verdict.into()) };
         let challenge = &token.transaction_id;
         // Commit rejections too: a retransmission may be waiting on another node and must get the same result.
-        self.server.shared.node.is_confirmed(challenge, Duration::from_secs(seconds)).await?;
+        self.server.shared.node.wait_confirmed(challenge, Duration::from_secs(seconds)).await?;
         let last = self.decide(login.into_push_follow_up(challenge), caller, limit_state).await?;
         Ok(Verdict { challenge: None, ..last }.into())
     }

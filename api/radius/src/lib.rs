@@ -83,7 +83,7 @@ impl Radius {
         }
         server.stop();
         let drained = async {
-            while server.has_open_requests() {
+            while server.has_pending_requests() {
                 sleep(DRAIN_POLL).await;
             }
         };

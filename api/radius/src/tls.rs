@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::ParsedCertificate;
 use socket2::{SockRef, TcpKeepalive};
 use tessera_api_http::metrics::drop_reason::DropReason;
-use tessera_api_http::server::{ACCEPT_PAUSE, canonical};
+use tessera_api_http::server::{ACCEPT_BACKOFF, canonical};
 use tessera_core::algo::radius::{HEADER, PACKET_MAX};
 use tessera_core::radius_client::{RadiusClientEntry, longest_prefix_match};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
@@ -35,7 +35,7 @@ pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListen
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok((stream, peer)) = listener.accept().await else {
-            sleep(ACCEPT_PAUSE).await;
+            sleep(ACCEPT_BACKOFF).await;
             continue;
         };
         let (server, acceptor, peer) = (server.clone(), acceptor.clone(), canonical(peer));

@@ -12,7 +12,7 @@ use nix::libc::{in_pktinfo, in6_pktinfo};
 use nix::sys::socket::{
     ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, sendmsg, setsockopt, sockopt,
 };
-use tessera_api_http::server::{ACCEPT_PAUSE, canonical};
+use tessera_api_http::server::{ACCEPT_BACKOFF, canonical};
 use tessera_core::algo::radius::PACKET_MAX;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
@@ -44,15 +44,15 @@ impl Socket {
 
     fn receive(&self, packet: &mut [u8], control: &mut [u8]) -> io::Result<(usize, Route)> {
         let mut parts = [IoSliceMut::new(packet)];
-        let got =
+        let received =
             recvmsg::<SockaddrStorage>(self.0.as_raw_fd(), &mut parts, Some(control), MsgFlags::empty())?;
-        let peer = got.address.and_then(|address| match address.as_sockaddr_in() {
+        let peer = received.address.and_then(|address| match address.as_sockaddr_in() {
             Some(v4) => Some(SocketAddr::from(*v4)),
             None => address.as_sockaddr_in6().map(|v6| SocketAddr::from(*v6)),
         });
         let mut route = Route { peer: peer.ok_or(io::ErrorKind::InvalidData)?, v4: None, v6: None };
         // Clear the interface index, because the return route may differ.
-        match got.cmsgs()?.next() {
+        match received.cmsgs()?.next() {
             Some(ControlMessageOwned::Ipv4PacketInfo(to)) => {
                 route.v4 = Some(in_pktinfo { ipi_ifindex: 0, ..to });
             }
@@ -61,7 +61,7 @@ impl Socket {
             }
             _ => {}
         }
-        Ok((got.bytes, route))
+        Ok((received.bytes, route))
     }
 
     fn send(&self, packet: &[u8], Route { peer, v4, v6 }: &Route) -> io::Result<usize> {
@@ -89,7 +89,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
         let Ok((length, route)) =
             received.inspect_err(|error| tracing::warn!(%error, "failed to receive a RADIUS packet"))
         else {
-            tokio::time::sleep(ACCEPT_PAUSE).await;
+            tokio::time::sleep(ACCEPT_BACKOFF).await;
             continue;
         };
         let bytes = packet.get(..length).unwrap_or_default();

@@ -50,8 +50,9 @@ pub(crate) fn redact(text: &str, rounding: &RandomRounding) -> String {
     let mut out = String::with_capacity(text.len());
     let mut sums: BTreeMap<String, u64> = BTreeMap::new();
     for line in text.lines() {
-        let named = line.strip_prefix("# HELP ").or_else(|| line.strip_prefix("# TYPE ")).unwrap_or(line);
-        let name = named.split(['{', ' ']).next().unwrap_or_default();
+        let unprefixed =
+            line.strip_prefix("# HELP ").or_else(|| line.strip_prefix("# TYPE ")).unwrap_or(line);
+        let name = unprefixed.split(['{', ' ']).next().unwrap_or_default();
         if OMITTED_METRICS.iter().any(|family| in_family(name, family)) {
             continue;
         }

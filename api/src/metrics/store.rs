@@ -260,9 +260,9 @@ fn write_follower_lag(text: &mut String, status: &LocalStatus, lag: impl Fn(u64)
 fn write_key_usage(text: &mut String, call: &Call) {
     let name = "key_uses_total";
     family(text, name, MetricType::Counter, "Encryptions and decryptions on this node, by cluster key.");
-    for uses in call.shared.node.keyring().uses() {
-        for (operation, value) in [("seal", uses.sealed), ("open", uses.opened)] {
-            sample(text, name, &[("key", &uses.key.0), ("operation", &operation)], value);
+    for usage in call.shared.node.keyring().usage_counts() {
+        for (operation, value) in [("seal", usage.sealed), ("open", usage.opened)] {
+            sample(text, name, &[("key", &usage.key.0), ("operation", &operation)], value);
         }
     }
 }

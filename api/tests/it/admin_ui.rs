@@ -30,11 +30,11 @@ async fn anonymous_users_are_redirected_to_sign_in_and_back() {
         assert_eq!(redirect_target(&signed_in), expected);
         assert!(signed_in.cookie("access_token_cookie").is_some());
     }
-    let wrong = server.post("/manage/login", &format!("username={ADMIN}&password=wrong")).await;
-    assert_eq!(wrong.status, StatusCode::UNAUTHORIZED);
+    let failed_login = server.post("/manage/login", &format!("username={ADMIN}&password=wrong")).await;
+    assert_eq!(failed_login.status, StatusCode::UNAUTHORIZED);
     assert!(
-        wrong.cookie("access_token_cookie").is_none()
-            && wrong.text().contains("Incorrect username or password")
+        failed_login.cookie("access_token_cookie").is_none()
+            && failed_login.text().contains("Incorrect username or password")
     );
 }
 
@@ -92,14 +92,14 @@ async fn pages_have_a_strict_csp_and_are_not_cached() {
 async fn user_input_is_escaped() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let nasty = "%3Cscript%3Ealert(1)%3C%2Fscript%3E%22%27%26";
+    let xss_payload = "%3Cscript%3Ealert(1)%3C%2Fscript%3E%22%27%26";
     for serial in ["A1", "A2"] {
-        admin.enroll(serial, &format!("description={nasty}")).await;
+        admin.enroll(serial, &format!("description={xss_payload}")).await;
     }
     for page in [
         "/manage/tokens/A1".to_owned(),
-        format!("/manage/tokens?q={nasty}"),
-        format!("/manage/tokens/{nasty}"),
+        format!("/manage/tokens?q={xss_payload}"),
+        format!("/manage/tokens/{xss_payload}"),
     ] {
         let text = admin.get(&page).await.text();
         assert!(!text.contains("<script>alert") && text.contains("&lt;script&gt;alert(1)"), "{page}");
@@ -121,12 +121,17 @@ async fn new_token_shows_its_seed_once_and_activates_on_first_code() {
     let scan = create("serial=NEW0").await;
     let seed = scan.split("secret=").nth(1).and_then(|rest| rest.get(..32)).unwrap();
     assert!(scan.contains("data:image/svg+xml") && scan.contains(&format!("{} ", &seed[..4])), "{scan}");
-    let wrong = first("NEW0", "000000").await.text();
-    assert!(wrong.contains("Incorrect code") && !wrong.contains(seed), "{wrong}");
+    let error_page = first("NEW0", "000000").await.text();
+    assert!(error_page.contains("Incorrect code") && !error_page.contains(seed), "{error_page}");
     admin.post("/admin/remove", "serial=NEW0").await;
     // A device that already has its seed needs no QR code. This seed is from RFC 4226.
-    let known = create(&format!("serial=NEW1&otpkey={SEED}")).await;
-    assert!(known.contains("code") && !known.contains("GEZD") && !known.contains(SEED), "{known}");
+    let supplied_seed_page = create(&format!("serial=NEW1&otpkey={SEED}")).await;
+    assert!(
+        supplied_seed_page.contains("code")
+            && !supplied_seed_page.contains("GEZD")
+            && !supplied_seed_page.contains(SEED),
+        "{supplied_seed_page}"
+    );
     assert!(admin.get("/manage/users/myrealm/alice").await.text().contains("has not been confirmed"));
     assert_eq!(
         redirect_target(&first("NEW1", "755224").await),

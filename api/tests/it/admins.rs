@@ -71,15 +71,15 @@ async fn api_key_is_limited_to_its_scopes() {
         assert_eq!(answer.json()["result"]["error"]["code"], expected, "{method} {path}");
     }
     assert_eq!(admin.get("/system/getConfig?key=a").await.value(), json!({ "getConfig a": null }));
-    let listed = admin.get("/admins/keys").await.value();
+    let key_list = admin.get("/admins/keys").await.value();
     assert_eq!(
-        (&listed[0]["name"], &listed[0]["scopes"]),
+        (&key_list[0]["name"], &key_list[0]["scopes"]),
         (&json!("deploy"), &json!(["admin", "system:read"]))
     );
-    assert!(!listed.to_string().contains(key.rsplit('.').next().unwrap()));
+    assert!(!key_list.to_string().contains(key.rsplit('.').next().unwrap()));
     // Policies match an API key by its name, as if it were an administrator.
-    let only_admin = "name=p&scope=system&action=read,write&realm=*&user=admin&client=*";
-    admin.post("/system/setPolicy", only_admin).await.value();
+    let admin_only_policy = "name=p&scope=system&action=read,write&realm=*&user=admin&client=*";
+    admin.post("/system/setPolicy", admin_only_policy).await.value();
     assert_eq!(send_with_key(&server, &key, "GET", "/system/getConfig", "").await.error().0, 410);
     assert_eq!(admin.post("/admins/keys/revoke", "name=deploy").await.value(), true);
     for key in [key.as_str(), "", "tsk.deploy.x"] {

@@ -13,7 +13,7 @@ use crate::test_cluster::TestCluster;
 #[tokio::test(flavor = "multi_thread")]
 async fn all_cases_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
-    cluster.on_both_roles(search::rows_are_found_by_their_columns).await;
+    cluster.on_both_roles(search::rows_are_filtered_by_column).await;
     cluster.on_both_roles(search::failed_logins_have_a_reason_code).await;
     cluster.on_both_roles(search::early_rejections_name_the_action_and_client).await;
     cluster.on_both_roles(search::pages_have_rows_of_cells_and_no_envelope).await;

@@ -44,7 +44,7 @@ const EXTENSIONS: [&str; 14] = [
 
 #[tokio::test(flavor = "multi_thread")]
 async fn endpoint_table_matches_the_routes() {
-    let server = Server::with_everything().await;
+    let server = Server::with_all_endpoints().await;
     let document = server.get("/openapi.json").await.json();
     let is_linotp = |path: &str| LINOTP_CONTROLLERS.iter().any(|first| path.split('/').nth(1) == Some(first));
     let served: BTreeSet<&str> = document["paths"]

@@ -90,9 +90,13 @@ async fn concurrent_clients_read_their_writes_and_are_audited_once() {
     assert_eq!(requests, CLIENTS * ROUNDS * 6);
     let after = cluster.servers[0].node.store().barrier().await.unwrap().history().number;
     let first = audit_range(&cluster.servers[0], before + 1, after).await;
-    let each = CLIENTS * ROUNDS;
-    let expected =
-        [("admin/assign", each), ("admin/init", each), ("admin/remove", each), ("admin/show", 3 * each)];
+    let total_rounds = CLIENTS * ROUNDS;
+    let expected = [
+        ("admin/assign", total_rounds),
+        ("admin/init", total_rounds),
+        ("admin/remove", total_rounds),
+        ("admin/show", 3 * total_rounds),
+    ];
     assert_eq!(first.1, expected.map(|(action, count)| (action.to_owned(), count)).into());
     for other in &cluster.servers[1..] {
         assert_eq!(audit_range(other, before + 1, after).await, first);

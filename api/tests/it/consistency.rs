@@ -21,17 +21,17 @@ async fn consistency_checks_require_an_administrator() {
 async fn states_are_compared_at_a_new_checkpoint() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let compared = admin.post("/cluster/compare", "").await.value();
+    let comparison = admin.post("/cluster/compare", "").await.value();
     assert_eq!(
-        (&compared["equal"], &compared["complete"], &compared["node"]),
+        (&comparison["equal"], &comparison["complete"], &comparison["node"]),
         (&json!(true), &json!(true), &json!(1))
     );
-    let index = compared["nodes"][0]["index"].as_u64().unwrap();
-    let digest = compared["nodes"][0]["digest"].as_str().unwrap().to_owned();
+    let index = comparison["nodes"][0]["index"].as_u64().unwrap();
+    let digest = comparison["nodes"][0]["digest"].as_str().unwrap().to_owned();
     assert_eq!(digest.len(), 64);
     let states = admin.get("/cluster/states").await.value();
-    let known = states["checkpoints"].as_array().unwrap().last().unwrap();
-    assert_eq!((&known["index"], &known["digest"]), (&json!(index), &json!(digest)));
+    let last_checkpoint = states["checkpoints"].as_array().unwrap().last().unwrap();
+    assert_eq!((&last_checkpoint["index"], &last_checkpoint["digest"]), (&json!(index), &json!(digest)));
     // Any commit changes the digest.
     server.get("/validate/ok").await;
     let again = admin.post("/cluster/compare", "").await.value();
@@ -48,10 +48,10 @@ async fn newest_row(server: &Server) -> u64 {
 }
 
 async fn verify_audit_log(admin: &Admin<'_>) -> serde_json::Value {
-    let checked = admin.get("/cluster/history").await.value();
-    assert_eq!((&checked["fault"], &checked["complete"]), (&json!(null), &json!(true)), "{checked}");
-    assert_eq!(checked["verified"], checked["head"]);
-    checked
+    let report = admin.get("/cluster/history").await.value();
+    assert_eq!((&report["fault"], &report["complete"]), (&json!(null), &json!(true)), "{report}");
+    assert_eq!(report["verified"], report["head"]);
+    report
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -61,13 +61,13 @@ async fn audit_log_is_verified_up_to_the_replicated_head() {
     for _ in 0..5 {
         server.get("/validate/ok").await;
     }
-    let checked = verify_audit_log(&admin).await;
-    let head = checked["head"]["row"].as_u64().unwrap();
+    let report = verify_audit_log(&admin).await;
+    let head = report["head"]["row"].as_u64().unwrap();
     assert!(head >= 5);
     let row = admin.get(&format!("/cluster/history?row={head}")).await.value();
-    assert_eq!((&row["hash"], &row["row"]), (&checked["head"]["hash"], &json!(head)));
-    let beyond = admin.get(&format!("/cluster/history?row={}", head + 1)).await.value();
-    assert_eq!(beyond["hash"], json!(null));
+    assert_eq!((&row["hash"], &row["row"]), (&report["head"]["hash"], &json!(head)));
+    let past_head = admin.get(&format!("/cluster/history?row={}", head + 1)).await.value();
+    assert_eq!(past_head["hash"], json!(null));
     let (code, message, _) = admin.get("/cluster/history?from=first").await.error();
     assert_eq!(code, -311);
     assert!(message.contains("positive integer"), "{message}");
@@ -87,8 +87,8 @@ async fn trimmed_audit_log_still_verifies() {
     assert_eq!(set.value()["setConfig audit.retention_rows"], true);
     let before = newest_row(&server).await;
     assert_eq!(server.node.trim_audit().await.unwrap(), before - 10);
-    let checked = verify_audit_log(&admin).await;
-    assert_eq!(checked["anchor"]["row"], before - 10);
+    let report = verify_audit_log(&admin).await;
+    assert_eq!(report["anchor"]["row"], before - 10);
     assert_eq!(server.node.store().history().range(1, u64::MAX, 1000).unwrap()[0].number, before - 9);
     // Trimming the log is itself audited, and that new row remains.
     server.node.store().flush_history().await.unwrap();

@@ -88,11 +88,12 @@ async fn every_route_limits_unauthenticated_writes() {
         let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[3]);
         let meter = CommitMeter::start(&server);
         // Send the table's parameters, no parameters, and a fake session with invalid UTF-8.
-        let fake = ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
+        let fake_session =
+            ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
         // These two endpoints delay each rejection by half a second.
         let concurrency =
             if matches!(path.as_str(), "/userservice/auth" | "/userservice/login") { 6 } else { 1 };
-        for forms in [(sent, ""), ("", ""), fake].repeat(12).chunks(concurrency) {
+        for forms in [(sent, ""), ("", ""), fake_session].repeat(12).chunks(concurrency) {
             let requests = forms.iter().filter_map(|(form, cookie)| {
                 let request = Request::builder().method(method).uri(format!("{path}?{form}"));
                 request.header(COOKIE, *cookie).body(Body::empty()).ok()
@@ -156,9 +157,9 @@ async fn password_only_session_is_subject_to_the_user_write_limit() {
         let from = Ipv4Addr::new(192, 0, 2, last);
         policy(&admin, "selfservice", rights).await;
         let login = if path.ends_with("enroll") { "bob" } else { "alice" };
-        let opened =
+        let login_reply =
             post(&server, from, "/userservice/login", &format!("login={login}&password=demo"), "").await;
-        let session = opened.cookie("user_selfservice").unwrap();
+        let session = login_reply.cookie("user_selfservice").unwrap();
         let (form, cookie) = (format!("session={session}&type=hmac"), format!("user_selfservice={session}"));
         let meter = CommitMeter::start(&server);
         for _ in 0..500 {
@@ -213,7 +214,7 @@ async fn unknown_radius_users_are_subject_to_the_write_limit() {
     let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
     client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
     let (phase, serving) = watch::channel(ServerState::Normal);
-    let served = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
+    let radius_task = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
     let meter = CommitMeter::start(&server);
     for number in 0..100 {
         let mut request = PacketBuilder::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
@@ -226,7 +227,7 @@ async fn unknown_radius_users_are_subject_to_the_write_limit() {
     }
     meter.expect_at_most(4, "RADIUS");
     phase.send_replace(ServerState::Stopped);
-    served.await.unwrap();
+    radius_task.await.unwrap();
 }
 
 /// Sends 20 guesses, each followed by the `between` request, and asserts that only about `allowed` get through.
@@ -258,10 +259,10 @@ async fn unverified_requests_earn_no_refund() {
 async fn login_refunds_only_its_own_users_failures() {
     let server = Server::with(settings(3, 3)).await;
     set_up(&server).await.post("/admin/init", "type=spass&user=bob&pin=secret").await.value();
-    let own = ["/validate/check", "user=bob&pass=secret"];
+    let own_login = ["/validate/check", "user=bob&pass=secret"];
     for _ in 0..10 {
-        assert_eq!(post(&server, CLIENT, own[0], "user=bob&pass=typo", "").await.value(), false);
-        assert_eq!(post(&server, CLIENT, own[0], own[1], "").await.value(), true);
+        assert_eq!(post(&server, CLIENT, own_login[0], "user=bob&pass=typo", "").await.value(), false);
+        assert_eq!(post(&server, CLIENT, own_login[0], own_login[1], "").await.value(), true);
         let sign_in = async |password| {
             post(&server, CLIENT, "/admin/login", &format!("username=admin&password={password}"), "")
                 .await
@@ -270,7 +271,7 @@ async fn login_refunds_only_its_own_users_failures() {
         assert_eq!(sign_in("typo").await, StatusCode::UNAUTHORIZED);
         assert_eq!(sign_in("correct+horse").await, StatusCode::OK);
     }
-    assert_guesses_are_limited(&server, 3, ["/validate/check", "user=user#&pass=1"], own).await;
+    assert_guesses_are_limited(&server, 3, ["/validate/check", "user=user#&pass=1"], own_login).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -28,8 +28,8 @@ async fn gettoken_must_be_enabled_on_the_node_and_in_the_config() {
     let server = Server::start().await;
     let admin = server.admin().await;
     assert_eq!(admin.get("/gettoken/getotp?serial=H1").await.status, StatusCode::NOT_FOUND);
-    let served = ApiSettings { disabled_controllers: Vec::new(), ..ApiSettings::default() };
-    let server = Server::with(served).await;
+    let all_enabled = ApiSettings { disabled_controllers: Vec::new(), ..ApiSettings::default() };
+    let server = Server::with(all_enabled).await;
     let admin = server.admin().await;
     prepare(&server, &admin).await;
     assert_eq!(server.get("/gettoken/getotp?serial=H1").await.status, StatusCode::UNAUTHORIZED);
@@ -56,12 +56,12 @@ async fn gettoken_must_be_enabled_on_the_node_and_in_the_config() {
     );
     assert_eq!(admin.get("/gettoken/getotp?serial=P1").await.error().0, 410);
 
-    let listed = admin.get("/gettoken/getmultiotp?serial=H1&count=5").await.value();
+    let otp_list = admin.get("/gettoken/getmultiotp?serial=H1&count=5").await.value();
     let otp = json!({"0": OTPS[0], "1": OTPS[1]});
-    assert_eq!(listed, json!({"type": "HMAC", "otp": otp, "result": true, "serial": "H1"}));
-    let listed = admin.get("/gettoken/getmultiotp?serial=T1&count=2").await.value();
-    assert_eq!((&listed["shift"], &listed["timeStepping"]), (&json!(0), &json!(60)));
-    for (step, entry) in listed["otp"].as_object().unwrap() {
+    assert_eq!(otp_list, json!({"type": "HMAC", "otp": otp, "result": true, "serial": "H1"}));
+    let otp_list = admin.get("/gettoken/getmultiotp?serial=T1&count=2").await.value();
+    assert_eq!((&otp_list["shift"], &otp_list["timeStepping"]), (&json!(0), &json!(60)));
+    for (step, entry) in otp_list["otp"].as_object().unwrap() {
         let seconds = step.parse::<u64>().unwrap() * 60;
         let time = tessera_core::time::DateTime::of(tessera_core::time::UnixMillis::from_seconds(seconds));
         let minute = format!(
@@ -74,9 +74,11 @@ async fn gettoken_must_be_enabled_on_the_node_and_in_the_config() {
     let page = admin.get("/gettoken/getmultiotp?serial=H1&count=2&view=1").await;
     assert_eq!(page.headers["content-type"], "text/html; charset=utf-8");
     assert!(page.text().contains(&format!("<tr><td>1</td><td>{}</td></tr>", OTPS[1])), "{}", page.text());
-    for wrong in ["serial=H1", "serial=H1&count=0", "serial=H1&count=many", "serial=H9&count=1", "count=1"] {
-        let (code, text, id) = admin.get(&format!("/gettoken/getmultiotp?{wrong}")).await.error();
-        assert_eq!((code, id), (-311, 0), "{wrong}");
+    for bad_query in
+        ["serial=H1", "serial=H1&count=0", "serial=H1&count=many", "serial=H9&count=1", "count=1"]
+    {
+        let (code, text, id) = admin.get(&format!("/gettoken/getmultiotp?{bad_query}")).await.error();
+        assert_eq!((code, id), (-311, 0), "{bad_query}");
         assert!(text.starts_with("gettoken/getmultiotp failed:"), "{text}");
     }
 }

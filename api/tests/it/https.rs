@@ -27,18 +27,18 @@ async fn tls_port_accepts_only_tls() {
     admin.enroll("H1", "user=alice&pin=mypin").await;
     let file = |name: &str| server.dir.path().join(name).to_str().unwrap().to_owned();
     let pem = |name: &str| std::fs::read(file(name)).unwrap();
-    let own = (pem("node.crt"), pem("node.key"));
-    let tls = Tls::new(Pem { certificates: &own.0, private_key: &own.1 }, None).unwrap();
+    let node_pems = (pem("node.crt"), pem("node.key"));
+    let tls = Tls::new(Pem { certificates: &node_pems.0, private_key: &node_pems.1 }, None).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    let (_phase, phases) = watch::channel(ServerState::Normal);
-    let _serving = tokio::spawn(serve(listener, Some(tls), server.router.clone(), phases));
+    let (_phase, state_rx) = watch::channel(ServerState::Normal);
+    let _serving = tokio::spawn(serve(listener, Some(tls), server.router.clone(), state_rx));
 
     let url = format!("https://localhost:{port}/validate/check");
     let login = format!("user=alice&pass=mypin{}", OTPS[0]);
-    let curl = |more: &[&str]| {
+    let curl = |extra_args: &[&str]| {
         let common = ["--silent", "--show-error", "--max-time", "60", "--noproxy", "*"];
-        run("curl", common.iter().chain(more).map(|text| (*text).to_owned()).collect())
+        run("curl", common.iter().chain(extra_args).map(|text| (*text).to_owned()).collect())
     };
     let unknown = curl(&["--data", &login, &url]).await;
     assert_eq!(unknown.status.code(), Some(60), "the CA must be unknown: {unknown:?}");
@@ -90,8 +90,8 @@ async fn sni_selects_the_certificate_and_renewal_applies() {
     let tls = Tls::new(as_pem(&public.1), Some((hosts, as_pem(&internal.1)))).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    let (_phase, phases) = watch::channel(ServerState::Normal);
-    let _serving = tokio::spawn(serve(listener, Some(tls.clone()), server.router.clone(), phases));
+    let (_phase, state_rx) = watch::channel(ServerState::Normal);
+    let _serving = tokio::spawn(serve(listener, Some(tls.clone()), server.router.clone(), state_rx));
 
     // Whether a client that trusts only this CA accepts the certificate for the host.
     let trusts = async |ca: &IssuedCertificate, host: &str| {

@@ -119,10 +119,10 @@ async fn long_list_matches_its_pages() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let _dir = populate(&admin).await;
-    for List { full_url, page, first, markers: (before, after), separator: comma } in LISTS {
-        let answer = admin.get(full_url).await;
-        assert_eq!(answer.status, StatusCode::OK, "{full_url}");
-        assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{full_url} was not streamed");
+    for List { full_url: full_list, page, first, markers: (before, after), separator: comma } in LISTS {
+        let answer = admin.get(full_list).await;
+        assert_eq!(answer.status, StatusCode::OK, "{full_list}");
+        assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{full_list} was not streamed");
         let all = between(&answer.text(), before, after).to_owned();
         let mut pages = Vec::new();
         for number in first..first + 3 {
@@ -131,13 +131,13 @@ async fn long_list_matches_its_pages() {
             pages.push(between(&page.text(), before, after).to_owned());
         }
         let pages = pages.join(comma);
-        let differs = all.bytes().zip(pages.bytes()).position(|(one, other)| one != other);
-        assert!(all == pages, "{full_url}: {} and {} bytes, {differs:?}", all.len(), pages.len());
+        let first_diff = all.bytes().zip(pages.bytes()).position(|(one, other)| one != other);
+        assert!(all == pages, "{full_list}: {} and {} bytes, {first_diff:?}", all.len(), pages.len());
     }
-    let full_url = admin.get("/admin/show").await.value();
-    let numbers = serde_json::json!({"pages": 1, "pagesize": TOKENS, "tokens": TOKENS, "page": 1});
-    assert_eq!(full_url["resultset"], numbers);
-    let owned = full_url["data"].as_array().unwrap().iter().filter(|row| row["User.username"] != "");
+    let full_list = admin.get("/admin/show").await.value();
+    let expected_paging = serde_json::json!({"pages": 1, "pagesize": TOKENS, "tokens": TOKENS, "page": 1});
+    assert_eq!(full_list["resultset"], expected_paging);
+    let owned = full_list["data"].as_array().unwrap().iter().filter(|row| row["User.username"] != "");
     assert_eq!(owned.count(), USERS / 2);
 }
 

@@ -45,9 +45,9 @@ fn parse(text: &str) -> BTreeMap<String, Family> {
     for line in text.lines() {
         if let Some(rest) = line.strip_prefix("# HELP ") {
             let (name, help) = rest.split_once(' ').unwrap();
-            let known =
+            let previous =
                 families.insert(name.to_owned(), Family { help: help.to_owned(), ..Family::default() });
-            assert!(known.is_none(), "duplicate metric {name}");
+            assert!(previous.is_none(), "duplicate metric {name}");
         } else if let Some(rest) = line.strip_prefix("# TYPE ") {
             let (name, kind) = rest.split_once(' ').unwrap();
             families.get_mut(name).unwrap().kind = kind.to_owned();
@@ -100,8 +100,8 @@ async fn metrics_require_an_allowed_address_or_key() {
     assert_eq!(server.send_from(Ipv4Addr::LOCALHOST, get(false)).await.status, StatusCode::OK);
     assert_eq!(server.send_from(EXTERNAL_IP, get(false)).await.status, StatusCode::FORBIDDEN);
     assert_eq!(server.send_from(EXTERNAL_IP, get(true)).await.status, StatusCode::FORBIDDEN);
-    let behind_a_proxy = server.send_from(Ipv4Addr::LOCALHOST, get(true)).await;
-    assert_eq!(behind_a_proxy.status, StatusCode::FORBIDDEN, "the client behind the proxy is unknown");
+    let via_proxy = server.send_from(Ipv4Addr::LOCALHOST, get(true)).await;
+    assert_eq!(via_proxy.status, StatusCode::FORBIDDEN, "the client behind the proxy is unknown");
     let form = format!("mayOverwriteClient={EXTERNAL_IP}");
     admin.post("/system/setConfig", &form).await.value();
     let spoofed = Request::get("/metrics?client=127.0.0.1").body(Body::empty()).unwrap();
@@ -225,8 +225,8 @@ async fn metric_names_are_valid_and_documented() {
         assert!(name.starts_with("tessera_"), "{name}");
         assert_eq!(name.ends_with("_total"), family.kind == "counter", "{name} is a {}", family.kind);
         assert!(family.help.ends_with('.') && !family.help.contains('|'), "{name}: {}", family.help);
-        for wrong in ["_milliseconds", "_ms", "_micros", "_kb", "_percent"] {
-            assert!(!name.contains(wrong), "{name}: base units only");
+        for bad_suffix in ["_milliseconds", "_ms", "_micros", "_kb", "_percent"] {
+            assert!(!name.contains(bad_suffix), "{name}: base units only");
         }
     }
     let page = read("docs/monitoring.md");
@@ -291,13 +291,13 @@ fn alert_rules_are_complete() {
     for rule in rules {
         let name = rule.lines().next().unwrap();
         assert!(name.starts_with("Tessera"), "{name}");
-        for needed in [
+        for required in [
             "\n        expr: ",
             "\n          severity: ",
             "\n          summary: \"",
             "\n          description: \"",
         ] {
-            assert_eq!(rule.matches(needed).count(), 1, "{name}: {needed}");
+            assert_eq!(rule.matches(required).count(), 1, "{name}: {required}");
         }
     }
 }

@@ -11,7 +11,7 @@ async fn all_cases_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
     cluster.on_both_roles(tokens_are_counted_by_state_and_realm).await;
     cluster.on_both_roles(users_are_counted_by_resolver).await;
-    cluster.on_both_roles(the_configuration_is_counted).await;
+    cluster.on_both_roles(config_entries_are_counted).await;
     cluster.on_both_roles(permissions_limit_the_results).await;
 }
 
@@ -32,8 +32,8 @@ async fn tokens_are_counted_by_state_and_realm(server: &Server) {
         .get("/monitoring/tokens?realms=myrealm,nowhere&status=unassigned%26active,inactive")
         .await
         .value();
-    let numbers = json!({"unassigned&active": 1, "inactive": 1, "total": 3, "total users": 1});
-    assert_eq!(value, json!({"Summary": numbers, "Realms": {"myrealm": numbers}}));
+    let counts = json!({"unassigned&active": 1, "inactive": 1, "total": 3, "total users": 1});
+    assert_eq!(value, json!({"Summary": counts, "Realms": {"myrealm": counts}}));
     let all = admin.post("/monitoring/tokens", "realms=*").await.value();
     assert_eq!(all["Summary"], json!({"total": 4, "total users": 1}));
     assert_eq!(all["Realms"]["/:no realm:/"], json!({"total": 1, "total users": 0}));
@@ -58,16 +58,16 @@ async fn users_are_counted_by_resolver(server: &Server) {
     assert_eq!(active, json!({"Realms": realms(1), "total": 1}));
 }
 
-async fn the_configuration_is_counted(server: &Server) {
+async fn config_entries_are_counted(server: &Server) {
     let admin = server.admin_with_realm().await;
     let value = admin.get("/monitoring/config").await.value();
     assert_eq!(value["sync"], Value::Bool(true));
-    let numbers = ["ldapresolver", "sqlresolver", "passwdresolver", "policies", "realms"]
+    let counts = ["ldapresolver", "sqlresolver", "passwdresolver", "policies", "realms"]
         .map(|name| value[name].clone());
     // Local administrators count as one SQL resolver and one realm.
-    assert_eq!(numbers, [0, 1, 1, 0, 2].map(Value::from));
-    let listed = admin.get("/system/getConfig").await.value().as_object().unwrap().len();
-    assert_eq!(value["total"], listed);
+    assert_eq!(counts, [0, 1, 1, 0, 2].map(Value::from));
+    let entry_count = admin.get("/system/getConfig").await.value().as_object().unwrap().len();
+    assert_eq!(value["total"], entry_count);
     let encryption = admin.get("/monitoring/storageEncryption").await.value();
     let expected =
         json!({"cryptmodul_type": "DefaultSecurityModule", "cryptmodul_name": "Default", "encryption": true});

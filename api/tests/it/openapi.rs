@@ -15,13 +15,13 @@ async fn every_endpoint_is_described() {
         assert!(paths.contains_key(path), "{path}");
     }
     for (path, operations) in paths {
-        let named: Vec<&str> = path.split(['{', '}']).skip(1).step_by(2).collect();
+        let placeholders: Vec<&str> = path.split(['{', '}']).skip(1).step_by(2).collect();
         for (method, operation) in operations.as_object().unwrap() {
             assert!(!operation["summary"].as_str().unwrap().is_empty(), "{method} {path}");
             let params = operation["parameters"].as_array().unwrap().iter();
-            let in_path: Vec<&Value> =
+            let path_params: Vec<&Value> =
                 params.filter(|param| param["in"] == "path").map(|param| &param["name"]).collect();
-            assert_eq!(in_path, named, "{method} {path}");
+            assert_eq!(path_params, placeholders, "{method} {path}");
         }
     }
 }

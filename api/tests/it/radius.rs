@@ -34,7 +34,7 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
     let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
     client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
     let (phase, serving) = watch::channel(ServerState::Normal);
-    let served = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
+    let radius_task = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
 
     let guesses = [("alice", "000000", ACCESS_REJECT); 5];
     let right = [("alice", OTPS[0], ACCESS_REJECT), ("bob", OTPS[0], ACCESS_ACCEPT)];
@@ -49,7 +49,7 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
     }
     assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 3);
     phase.send_replace(ServerState::Stopped);
-    served.await.unwrap();
+    radius_task.await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

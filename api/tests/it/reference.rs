@@ -25,8 +25,8 @@ macro_rules! failed {
 async fn all_cases_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
     let failed = failed! { cluster:
-        admin::find::tokens_are_found_by_an_otp,
-        admin::find::free_serials_are_proposed,
+        admin::find::tokens_are_found_by_otp,
+        admin::find::unused_serials_are_suggested,
         admin::find::totp_lookup_handles_other_types_and_unknown_tokens,
         admin::find::pin_and_owner_are_copied,
         admin::init::enrollment_returns_seed_and_url,
@@ -52,7 +52,7 @@ async fn all_cases_on_leader_and_follower() {
         admin::types::enrollment_detail_depends_on_the_type,
         admin::types::errors_name_the_missing_parameter,
         admin::types::each_token_type_can_log_in,
-        admin::types::device_pin_of_motp_can_be_changed,
+        admin::types::motp_device_pin_can_be_changed,
         admin::types::lost_token_is_replaced_by_a_password,
         admin::validity::set_validity,
         admin::owner::get_token_owner,

@@ -34,9 +34,9 @@ async fn counts_are_reported_when_they_change(server: &Server) {
     let reply = reply.json();
     assert_eq!(reply["detail"], json!({"pages": 2, "pagesize": 2, "report_rows": 3, "page": 1}));
     let rows = reply["result"]["value"].as_array().unwrap();
-    let seen: Vec<Value> =
+    let actual: Vec<Value> =
         rows.iter().map(|row| json!([row["event"], row["parameter"], row["count"]])).collect();
-    assert_eq!(seen, [json!(["token_init", "total", 1]), json!(["token_init", "total", 2])]);
+    assert_eq!(actual, [json!(["token_init", "total", 1]), json!(["token_init", "total", 2])]);
     let newest =
         admin.get("/reporting/show?status=*&sortdir=desc&sortby=count&page=1&pagesize=1").await.json();
     assert_eq!(newest["result"]["value"][0]["count"], 2);

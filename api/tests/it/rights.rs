@@ -127,14 +127,8 @@ impl Line {
         let mut next = || columns.next().unwrap_or_else(|| panic!("a column is missing: {line}"));
         let (method, path, key, sent) = (next(), next(), next(), next());
         assert!(matches!(method, "GET" | "POST"), "{line}");
-        let who = columns.collect();
-        Self {
-            is_post: method == "POST",
-            path,
-            key,
-            params: if sent == "-" { "" } else { sent },
-            allowed: who,
-        }
+        let allowed = columns.collect();
+        Self { is_post: method == "POST", path, key, params: if sent == "-" { "" } else { sent }, allowed }
     }
 
     /// Returns the expected outcome for this caller, and whether they may see data from `theirs`.
@@ -164,14 +158,14 @@ impl Line {
     /// Builds the request, substituting path parameters.
     fn request(&self, caller: &Caller) -> Request<Body> {
         let mut path = self.path.to_owned();
-        let mut sent = Vec::new();
+        let mut form_data = Vec::new();
         for pair in self.params.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap();
             let placeholder = format!("{{{name}}}");
             if path.contains(&placeholder) {
                 path = path.replace(&placeholder, value);
             } else {
-                sent.push(pair);
+                form_data.push(pair);
             }
         }
         // Page forms send the CSRF token in a field.
@@ -180,14 +174,14 @@ impl Line {
             .iter()
             .find(|(name, _)| name == "x-csrf-token" && self.is_post && is_page(self.path));
         let field = csrf.map(|(_, value)| format!("csrf_token={value}"));
-        sent.extend(field.as_deref());
-        let sent = sent.join("&");
+        form_data.extend(field.as_deref());
+        let form_data = form_data.join("&");
         let mut request =
-            if self.is_post { form_request(&path) } else { Request::get(format!("{path}?{sent}")) };
+            if self.is_post { form_request(&path) } else { Request::get(format!("{path}?{form_data}")) };
         for (name, value) in &caller.headers {
             request = request.header(name, value);
         }
-        request.body(if self.is_post { Body::from(sent) } else { Body::empty() }).unwrap()
+        request.body(if self.is_post { Body::from(form_data) } else { Body::empty() }).unwrap()
     }
 
     /// Sends the request and returns a description of the problem if the result is not as expected.
@@ -225,7 +219,7 @@ impl Line {
     }
 }
 
-fn classify(answer: &TestResponse, posts: bool) -> Outcome {
+fn classify(answer: &TestResponse, is_post: bool) -> Outcome {
     let text = answer.text();
     // A failed login is also a 401, but the call itself was allowed.
     if answer.status == StatusCode::UNAUTHORIZED
@@ -241,7 +235,7 @@ fn classify(answer: &TestResponse, posts: bool) -> Outcome {
     }
     // Some pages show the denial next to the form.
     let is_page = text.starts_with("<!DOCTYPE html>");
-    if is_page && (text.contains("Access denied") || posts && is_denial(&text)) {
+    if is_page && (text.contains("Access denied") || is_post && is_denial(&text)) {
         return Outcome::Forbidden;
     }
     let reply: Value = serde_json::from_str(&text).unwrap_or_default();
@@ -255,9 +249,7 @@ fn classify(answer: &TestResponse, posts: bool) -> Outcome {
 }
 
 fn is_denial(text: &str) -> bool {
-    ["the right", "the '", "permission"]
-        .iter()
-        .any(|end| text.contains(&format!("do not have {end}")))
+    ["the right", "the '", "permission"].iter().any(|end| text.contains(&format!("do not have {end}")))
 }
 
 async fn session(server: &Server, name: &str) -> (String, String) {
@@ -347,7 +339,7 @@ fn token_records(server: &Server) -> Vec<Option<Record>> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn access_matches_the_table() {
-    let server = Server::with_everything().await;
+    let server = Server::with_all_endpoints().await;
     let admin = server.admin().await;
     realms(&server, &admin).await;
     let callers = callers(&server, &admin).await;
@@ -384,21 +376,23 @@ async fn access_matches_the_table() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn table_lists_exactly_the_served_routes() {
-    let server = Server::with_everything().await;
+    let server = Server::with_all_endpoints().await;
     let document = server.get("/openapi.json").await.json();
-    let described = document["paths"].as_object().unwrap();
-    let mut listed: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    let openapi_paths = document["paths"].as_object().unwrap();
+    let mut table_routes: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for line in Line::all() {
-        listed.entry(line.path).or_default().insert(if line.is_post { "post" } else { "get" });
+        table_routes.entry(line.path).or_default().insert(if line.is_post { "post" } else { "get" });
     }
-    let missing: Vec<&String> = described.keys().filter(|path| !listed.contains_key(path.as_str())).collect();
+    let missing: Vec<&String> =
+        openapi_paths.keys().filter(|path| !table_routes.contains_key(path.as_str())).collect();
     assert!(missing.is_empty(), "missing from table.txt: {missing:?}");
     // Signing out would end the session that later lines need, and the table already ends with a logout.
     let unlisted: Vec<&str> =
-        pages().filter(|path| *path != "/manage/logout" && !listed.contains_key(path)).collect();
+        pages().filter(|path| *path != "/manage/logout" && !table_routes.contains_key(path)).collect();
     assert!(unlisted.is_empty(), "pages missing from table.txt: {unlisted:?}");
-    for (path, methods) in listed.into_iter().filter(|(path, _)| !is_page(path)) {
-        let operations = described.get(path).unwrap_or_else(|| panic!("{path} of table.txt does not exist"));
+    for (path, methods) in table_routes.into_iter().filter(|(path, _)| !is_page(path)) {
+        let operations =
+            openapi_paths.get(path).unwrap_or_else(|| panic!("{path} of table.txt does not exist"));
         for method in methods {
             assert!(operations.get(method).is_some(), "{path} of table.txt has no {method}");
         }
@@ -406,13 +400,13 @@ async fn table_lists_exactly_the_served_routes() {
 }
 
 #[test]
-fn the_table_names_known_callers() {
-    let known: BTreeSet<&str> = ADMINISTRATORS.iter().map(|(name, _)| *name).collect();
+fn table_lists_only_known_callers() {
+    let admin_names: BTreeSet<&str> = ADMINISTRATORS.iter().map(|(name, _)| *name).collect();
     for line in Line::all() {
         for name in &line.allowed {
             let name = name.trim_matches(['(', ')']);
             let is_group = ["everybody", "users", "local", "administrators", "keys"].contains(&name);
-            assert!(is_group || known.contains(name), "{}: unknown caller '{name}'", line.path);
+            assert!(is_group || admin_names.contains(name), "{}: unknown caller '{name}'", line.path);
         }
         assert!(!line.allowed.is_empty(), "{}: no callers listed", line.path);
         assert!(line.key == "-" || SCOPES.contains(&line.key), "{}: scope '{}'", line.path, line.key);

@@ -99,7 +99,7 @@ impl ClusterSecrets {
 
     /// Returns a node's configuration. Node 1 bootstraps the cluster.
     pub(crate) fn config(id: u64, listen: u16, advertise: u16) -> String {
-        let is_founder = id == 1;
+        let is_first_node = id == 1;
         let mut text = format!(
             r#"
             [node]
@@ -110,7 +110,7 @@ impl ClusterSecrets {
             id = "{CLUSTER}"
             listen = "127.0.0.1:{listen}"
             advertise = "127.0.0.1:{advertise}"
-            bootstrap = {is_founder}
+            bootstrap = {is_first_node}
             commit_timeout_ms = 60000
             key_file = "cluster.key"
             ca_file = "ca.crt"
@@ -122,7 +122,7 @@ impl ClusterSecrets {
             plain = true
             "#
         );
-        if is_founder {
+        if is_first_node {
             text += &format!("[admin]\nuser = \"{ADMIN}\"\npassword = \"{PASSWORD}\"\n");
         }
         text
@@ -140,7 +140,7 @@ impl Server {
     }
 
     /// Starts a node with all optional endpoints enabled.
-    pub(crate) async fn with_everything() -> Self {
+    pub(crate) async fn with_all_endpoints() -> Self {
         Self::with(ApiSettings {
             disabled_controllers: Vec::new(),
             serves_getsession: true,

@@ -136,9 +136,9 @@ fn imports(name: &str, package: &Value) -> Imports {
     };
     let mut imports = Imports::new();
     for (module, text) in &modules {
-        let own = unit(module);
-        let used = paths(module, text).into_iter().map(|path| unit(&path)).filter(|other| *other != own);
-        imports.entry(own.clone()).or_default().extend(used);
+        let own_unit = unit(module);
+        let used = paths(module, text).into_iter().map(|path| unit(&path)).filter(|other| *other != own_unit);
+        imports.entry(own_unit.clone()).or_default().extend(used);
     }
     imports
 }
@@ -210,8 +210,8 @@ fn calls_and_web_do_not_depend_on_each_other() {
 #[test]
 fn client_has_no_workspace_dependencies() {
     let used = dependency_tree("tessera-client", "99");
-    let ours: Vec<&String> = used.iter().filter(|name| name.starts_with("tessera-")).collect();
-    assert_eq!(ours, ["tessera-client"]);
+    let workspace_deps: Vec<&String> = used.iter().filter(|name| name.starts_with("tessera-")).collect();
+    assert_eq!(workspace_deps, ["tessera-client"]);
 }
 
 /// Each file directly under `tests/` becomes a binary of its own.

@@ -53,10 +53,10 @@ async fn bodies_are_checked() {
     let broken = post("application/json", b"{\"user\":".to_vec()).await;
     assert_eq!(broken.status, StatusCode::BAD_REQUEST);
     assert!(broken.text().starts_with("<!DOCTYPE html>"));
-    let large = post("application/x-www-form-urlencoded", vec![b'a'; BODY_BYTES_MAX + 1]).await;
-    assert_eq!(large.status, StatusCode::PAYLOAD_TOO_LARGE);
-    let largest = post("application/x-www-form-urlencoded", vec![b'a'; BODY_BYTES_MAX]).await;
-    assert_eq!(largest.value(), false);
+    let over_limit = post("application/x-www-form-urlencoded", vec![b'a'; BODY_BYTES_MAX + 1]).await;
+    assert_eq!(over_limit.status, StatusCode::PAYLOAD_TOO_LARGE);
+    let at_limit = post("application/x-www-form-urlencoded", vec![b'a'; BODY_BYTES_MAX]).await;
+    assert_eq!(at_limit.value(), false);
 }
 
 /// Serves on a reserved port until the returned sender stops the server or is dropped.
@@ -121,8 +121,10 @@ async fn head_and_get_return_the_same_headers() {
 async fn malformed_request_head_gets_an_error_status() {
     let server = Server::start().await;
     let (address, _phase, _serving) = listen(&server).await;
-    let more = |headers| "X-More: 1\r\n".repeat(headers);
-    for (headers, status) in [(more(100), "200"), (more(101), "431"), ("no colon\r\n".to_owned(), "400")] {
+    let extra_headers = |headers| "X-More: 1\r\n".repeat(headers);
+    for (headers, status) in
+        [(extra_headers(100), "200"), (extra_headers(101), "431"), ("no colon\r\n".to_owned(), "400")]
+    {
         let request = format!("GET /validate/ok HTTP/1.0\r\n{headers}\r\n");
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(request.as_bytes()).await.unwrap();

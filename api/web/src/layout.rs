@@ -198,7 +198,13 @@ impl AdminLayout<'_> {
                 (content)
             }
         };
-        document(language, title, "Tessera", "admin-layout", &html! { (self.sidebar()) (main) (self.shortcuts()) })
+        document(
+            language,
+            title,
+            "Tessera",
+            "admin-layout",
+            &html! { (self.sidebar()) (main) (self.shortcuts()) },
+        )
     }
 
     /// Renders the list of keyboard shortcuts, which is opened by pressing `?`.
@@ -320,10 +326,10 @@ impl MinimalLayout<'_> {
 }
 
 /// Renders a link to the doctor page if there are serious findings.
-fn findings_link(language: Language, serious: usize) -> Markup {
-    let text = match serious {
+fn findings_link(language: Language, serious_count: usize) -> Markup {
+    let text = match serious_count {
         1 => say!(language, "1 serious finding", "1 ernster Befund"),
-        _ => say!(language, "{serious} serious findings", "{serious} ernste Befunde"),
+        _ => say!(language, "{serious_count} serious findings", "{serious_count} ernste Befunde"),
     };
-    html! { @if serious > 0 { a href="/manage/doctor" { (StatusStyle::Error.badge(&text)) } } }
+    html! { @if serious_count > 0 { a href="/manage/doctor" { (StatusStyle::Error.badge(&text)) } } }
 }

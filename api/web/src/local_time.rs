@@ -6,7 +6,7 @@ use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::time_zone::Zone;
 
 use crate::components::Timestamp;
-use crate::components::timestamp::Day;
+use crate::components::timestamp::RelativeDay;
 
 const DAY: u64 = 86_400;
 
@@ -18,10 +18,10 @@ pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestam
     let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();
     let (month, day) = (to_u8(datetime.month), to_u8(datetime.day));
     let relative_day = match date(&datetime) {
-        same if same == date(&today) => Day::Today,
-        before if before == date(&yesterday) => Day::Yesterday,
-        (year, ..) if year == today.year => Day::ThisYear { month, day },
-        (year, ..) => Day::Other { year: u16::try_from(year).unwrap_or(u16::MAX), month, day },
+        same if same == date(&today) => RelativeDay::Today,
+        before if before == date(&yesterday) => RelativeDay::Yesterday,
+        (year, ..) if year == today.year => RelativeDay::ThisYear { month, day },
+        (year, ..) => RelativeDay::Other { year: u16::try_from(year).unwrap_or(u16::MAX), month, day },
     };
     Timestamp {
         exact: timestamp(at),
@@ -57,12 +57,18 @@ mod tests {
         let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         let at = UnixMillis::from_seconds(1_797_550_200);
         let local_at = |now: u64| localize(&zone, UnixMillis::from_seconds(now), at);
-        let soon = local_at(1_797_550_200 + 3600);
-        assert_eq!((soon.day, soon.hour, soon.minute), (Day::Today, 0, 30));
-        assert!(soon.exact.starts_with("2026-12-17T23:30:00"), "{}", soon.exact);
-        assert_eq!(local_at(1_797_550_200 + DAY).day, Day::Yesterday);
-        assert_eq!(local_at(1_797_550_200 + 5 * DAY).day, Day::ThisYear { month: 12, day: 18 });
-        assert_eq!(local_at(1_797_550_200 + 40 * DAY).day, Day::Other { year: 2026, month: 12, day: 18 });
+        let an_hour_later = local_at(1_797_550_200 + 3600);
+        assert_eq!(
+            (an_hour_later.day, an_hour_later.hour, an_hour_later.minute),
+            (RelativeDay::Today, 0, 30)
+        );
+        assert!(an_hour_later.exact.starts_with("2026-12-17T23:30:00"), "{}", an_hour_later.exact);
+        assert_eq!(local_at(1_797_550_200 + DAY).day, RelativeDay::Yesterday);
+        assert_eq!(local_at(1_797_550_200 + 5 * DAY).day, RelativeDay::ThisYear { month: 12, day: 18 });
+        assert_eq!(
+            local_at(1_797_550_200 + 40 * DAY).day,
+            RelativeDay::Other { year: 2026, month: 12, day: 18 }
+        );
     }
 
     #[test]

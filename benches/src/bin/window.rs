@@ -29,14 +29,14 @@ fn time(window: u32, work: impl Fn()) -> f64 {
 
 /// Times both functions alternately, so that host load affects them equally. Returns both timings, in microseconds,
 /// from the round in which their ratio was the median.
-fn time_interleaved(window: u32, one: impl Fn(), other: impl Fn()) -> (f64, f64) {
-    let mut rounds: Vec<_> = (0..ROUNDS).map(|_| (time(window, &one), time(window, &other))).collect();
+fn time_interleaved(window: u32, first: impl Fn(), second: impl Fn()) -> (f64, f64) {
+    let mut rounds: Vec<_> = (0..ROUNDS).map(|_| (time(window, &first), time(window, &second))).collect();
     rounds.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
     *rounds.get(ROUNDS / 2).unwrap()
 }
 
 /// Returns the microseconds that OpenSSL needs for an HMAC of eight bytes, excluding key setup.
-fn openssl(hash: &str) -> f64 {
+fn openssl_hmac_us(hash: &str) -> f64 {
     let arguments = ["speed", "-mr", "-seconds", "1", "-bytes", "8", "-hmac", hash];
     let output = String::from_utf8(Command::new("openssl").args(arguments).output().unwrap().stdout).unwrap();
     let result = output.lines().find(|line| line.starts_with("+F:")).unwrap();
@@ -45,7 +45,7 @@ fn openssl(hash: &str) -> f64 {
 }
 
 /// Runs only the hash compressions of an OTP search (two for the key, two per counter), as a lower bound on its cost.
-fn compressions(hash: HashAlgorithm, window: u32) {
+fn run_compressions(hash: HashAlgorithm, window: u32) {
     for _ in 0..2 + 2 * window {
         match hash {
             HashAlgorithm::Sha1 => sha1::block_api::compress(black_box(&mut [1; 5]), black_box(&[[2; 64]])),
@@ -64,16 +64,18 @@ fn main() {
     for (name, hash) in
         [("sha1", HashAlgorithm::Sha1), ("sha256", HashAlgorithm::Sha256), ("sha512", HashAlgorithm::Sha512)]
     {
-        let openssl_per_hmac = openssl(name);
+        let openssl_per_hmac = openssl_hmac_us(name);
         for window in [10, 100, 1000] {
             let search = || {
                 let hotp = Hotp::new(black_box(b"12345678901234567890"), hash, 6).unwrap();
                 assert_eq!(hotp.find(black_box("000000"), 0..window.into()), None);
             };
-            let (ours, bare) = time_interleaved(window, search, || compressions(hash, window));
+            let (ours, lower_bound) = time_interleaved(window, search, || run_compressions(hash, window));
             let theirs = openssl_per_hmac * f64::from(window);
-            let ratio = ours / theirs.min(bare);
-            println!("| {name} | {window} | {ours:.2} µs | {theirs:.2} µs | {bare:.2} µs | {ratio:.2} |");
+            let ratio = ours / theirs.min(lower_bound);
+            println!(
+                "| {name} | {window} | {ours:.2} µs | {theirs:.2} µs | {lower_bound:.2} µs | {ratio:.2} |"
+            );
         }
     }
 }

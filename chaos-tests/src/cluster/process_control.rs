@@ -123,10 +123,10 @@ impl Cluster {
     }
 
     /// Fills a node's disk, or simulates that with a fault switch. The node is expected to stop.
-    pub fn fill_disk(&mut self, id: u64, real: bool) -> Result<()> {
+    pub fn fill_disk(&mut self, id: u64, use_real_disk: bool) -> Result<()> {
         self.history.mark_down(id);
         match &self.node(id)?.disk {
-            Some(disk) if real => disk.fill(),
+            Some(disk) if use_real_disk => disk.fill(),
             _ => self.set_fault(id, "disk-full"),
         }
     }
@@ -141,12 +141,12 @@ impl Cluster {
 
     /// Records in the history whether a majority of the nodes is running and connected.
     pub fn record_quorum(&self) {
-        let awake = self.responsive();
+        let live_ids = self.responsive_ids();
         let connected = |one: u64| {
-            awake.iter().filter(|other| one == **other || self.network.is_connected(one, **other)).count()
+            live_ids.iter().filter(|other| one == **other || self.network.is_connected(one, **other)).count()
         };
         // A node that reaches a quorum directly can either become leader or vote for a node that can.
-        let majority = awake.iter().any(|id| connected(*id) > self.nodes.len() / 2);
+        let majority = live_ids.iter().any(|id| connected(*id) > self.nodes.len() / 2);
         self.history.set_quorum(majority);
     }
 

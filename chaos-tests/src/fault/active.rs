@@ -24,7 +24,7 @@ impl ActiveFaults {
 
     /// Freezes a node if it is running.
     pub(super) fn freeze(&self, cluster: &mut Cluster, id: u64) -> Result<()> {
-        if cluster.responsive().contains(&id) { cluster.freeze(id) } else { Ok(()) }
+        if cluster.responsive_ids().contains(&id) { cluster.freeze(id) } else { Ok(()) }
     }
 
     /// Enables a fault switch until the next `heal`.
@@ -34,9 +34,9 @@ impl ActiveFaults {
         cluster.set_fault(id, line)
     }
 
-    pub(super) fn fill_disk(&mut self, cluster: &mut Cluster, id: u64, real: bool) -> Result<()> {
+    pub(super) fn fill_disk(&mut self, cluster: &mut Cluster, id: u64, use_real_disk: bool) -> Result<()> {
         self.full_disks.insert(id);
-        cluster.fill_disk(id, real)
+        cluster.fill_disk(id, use_real_disk)
     }
 
     /// Creates a join token and starts a new node without waiting, so that the next fault can disrupt the join.
@@ -63,12 +63,12 @@ impl ActiveFaults {
                 cluster.kill(&[id]).await?;
             }
         }
-        let awake = cluster.responsive();
+        let live_ids = cluster.responsive_ids();
         let running = cluster.running();
         for id in cluster.ids() {
             if !running.contains(&id) {
                 cluster.launch(id)?;
-            } else if !awake.contains(&id) {
+            } else if !live_ids.contains(&id) {
                 cluster.thaw(id)?;
             }
         }

@@ -31,10 +31,10 @@ pub async fn check(node_clients: &[TestClient], nodes: usize) -> Result<usize> {
             return Some(Vec::new());
         }
         let digests: Vec<NodeDigest> = statuses.iter().filter_map(parse_digest).collect();
-        comparable(&digests, nodes).then_some(digests)
+        are_comparable(&digests, nodes).then_some(digests)
     })
     .await?;
-    super::ensure_none("equal_digests", &violations(&digests))?;
+    super::ensure_holds("equal_digests", &violations(&digests))?;
     Ok(digests.len())
 }
 
@@ -63,7 +63,7 @@ pub fn violations(digests: &[NodeDigest]) -> Vec<String> {
 }
 
 /// Returns true if all nodes are at the same checkpoint and can therefore be compared.
-fn comparable(digests: &[NodeDigest], nodes: usize) -> bool {
+fn are_comparable(digests: &[NodeDigest], nodes: usize) -> bool {
     let mut positions: Vec<u64> = digests.iter().map(|digests| digests.checkpoint).collect();
     positions.dedup();
     positions.len() == 1 && digests.len() == nodes
@@ -81,9 +81,9 @@ mod tests {
     fn detects_different_digests_at_same_checkpoint() {
         let matching = [node_digest(1, 7, "a"), node_digest(2, 7, "a"), node_digest(3, 6, "b")];
         assert_eq!(violations(&matching), Vec::<String>::new());
-        assert!(!comparable(&matching, 3));
-        let different = [node_digest(1, 7, "a"), node_digest(2, 7, "a"), node_digest(3, 7, "b")];
-        assert_eq!(violations(&different).len(), 1);
-        assert!(comparable(&different, 3) && !comparable(&different, 4));
+        assert!(!are_comparable(&matching, 3));
+        let mismatched_digests = [node_digest(1, 7, "a"), node_digest(2, 7, "a"), node_digest(3, 7, "b")];
+        assert_eq!(violations(&mismatched_digests).len(), 1);
+        assert!(are_comparable(&mismatched_digests, 3) && !are_comparable(&mismatched_digests, 4));
     }
 }

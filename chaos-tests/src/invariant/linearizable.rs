@@ -116,22 +116,22 @@ fn login(attempt: &Attempt) -> Option<Call<Operation>> {
     Some(Call { operation, sent: attempt.started, answered })
 }
 
-fn read_call(reading: &TokenRead) -> Call<Operation> {
-    Call {
-        operation: Operation::Read(reading.counters),
-        sent: reading.started,
-        answered: Some(reading.ended),
-    }
+fn read_call(read: &TokenRead) -> Call<Operation> {
+    Call { operation: Operation::Read(read.counters), sent: read.started, answered: Some(read.ended) }
 }
 
-fn describe(serial: &str, calls: &[Call<Operation>], texts: &[String], stuck: usize) -> String {
-    let mut order: Vec<(&Call<Operation>, &String, bool)> =
-        calls.iter().zip(texts).enumerate().map(|(at, (call, text))| (call, text, at == stuck)).collect();
+fn describe(serial: &str, calls: &[Call<Operation>], texts: &[String], failed_index: usize) -> String {
+    let mut order: Vec<(&Call<Operation>, &String, bool)> = calls
+        .iter()
+        .zip(texts)
+        .enumerate()
+        .map(|(at, (call, text))| (call, text, at == failed_index))
+        .collect();
     order.sort_by_key(|(call, ..)| call.sent);
     let at = order.iter().position(|(.., is_stuck)| *is_stuck).unwrap_or_default();
     let mut text = format!("{serial}: not linearizable at the response marked with >");
-    let around = order.iter().skip(at.saturating_sub(CONTEXT_CALLS)).take(2 * CONTEXT_CALLS);
-    for (_, line, is_stuck) in around {
+    let context = order.iter().skip(at.saturating_sub(CONTEXT_CALLS)).take(2 * CONTEXT_CALLS);
+    for (_, line, is_stuck) in context {
         // Writing to a string cannot fail.
         let _ = write!(text, "\n    {} {line}", if *is_stuck { '>' } else { ' ' });
     }
@@ -244,7 +244,8 @@ mod tests {
             attempt(10, 19, 2, Valid(4), Accepted),
             attempt(20, 29, 3, Wrong, Rejected),
         ]));
-        let marked = report.violations[0].lines().find(|line| line.contains('>') && line.contains("Valid"));
-        assert!(marked.is_some_and(|line| line.contains("at node 2")), "{report:?}");
+        let marked_line =
+            report.violations[0].lines().find(|line| line.contains('>') && line.contains("Valid"));
+        assert!(marked_line.is_some_and(|line| line.contains("at node 2")), "{report:?}");
     }
 }

@@ -23,8 +23,8 @@ pub fn violations(record: &Record) -> Vec<String> {
         let successes = attempts.get(serial).map(Vec::as_slice).unwrap_or_default();
         for (position, later) in reads.iter().enumerate() {
             let mut before = reads.iter().take(position);
-            let higher_read =
-                before.rfind(|earlier| earlier.ended < later.started && decreased(earlier, later, successes));
+            let higher_read = before
+                .rfind(|earlier| earlier.ended < later.started && has_decreased(earlier, later, successes));
             found.extend(
                 higher_read.map(|earlier| format!("counter decreased from {earlier:?} to {later:?}")),
             );
@@ -33,7 +33,7 @@ pub fn violations(record: &Record) -> Vec<String> {
     found
 }
 
-fn decreased(earlier: &TokenRead, later: &TokenRead, successes: &[&Attempt]) -> bool {
+fn has_decreased(earlier: &TokenRead, later: &TokenRead, successes: &[&Attempt]) -> bool {
     // An attempt of unknown outcome may take effect long after the client gave up.
     let may_have_reset = |attempt: &&Attempt| {
         attempt.started <= later.ended && (attempt.outcome.is_unknown() || attempt.ended >= earlier.started)

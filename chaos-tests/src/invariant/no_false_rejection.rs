@@ -17,10 +17,10 @@ pub fn violations(record: &Record) -> Vec<String> {
     for attempt in &record.attempts {
         by_token.entry(&attempt.serial).or_default().push(attempt);
     }
-    by_token.values().flat_map(|attempts| violations_of_token(attempts)).collect()
+    by_token.values().flat_map(|attempts| token_violations(attempts)).collect()
 }
 
-fn violations_of_token(attempts: &[&Attempt]) -> Vec<String> {
+fn token_violations(attempts: &[&Attempt]) -> Vec<String> {
     let mut found = Vec::new();
     let refused = attempts.iter().filter(|attempt| attempt.outcome == Outcome::Rejected);
     for (attempt, counter) in refused.filter_map(|attempt| Some((*attempt, attempt.counter()?))) {
@@ -53,9 +53,8 @@ mod tests {
     #[test]
     fn detects_rejected_fresh_otp() {
         assert_eq!(violations(&record(&[attempt(0, 9, 1, Valid(0), Rejected)])).len(), 1);
-        let after_an_older_one =
-            [attempt(0, 9, 1, Valid(0), Accepted), attempt(20, 30, 1, Valid(1), Rejected)];
-        assert_eq!(violations(&record(&after_an_older_one)).len(), 1);
+        let after_older_otp = [attempt(0, 9, 1, Valid(0), Accepted), attempt(20, 30, 1, Valid(1), Rejected)];
+        assert_eq!(violations(&record(&after_older_otp)).len(), 1);
     }
 
     #[test]
@@ -81,8 +80,8 @@ mod tests {
 
     #[test]
     fn ignores_otp_beyond_the_window() {
-        let beyond =
+        let out_of_window =
             [attempt(0, 9, 1, Valid(3), Accepted), attempt(20, 29, 2, Valid(4 + COUNT_WINDOW), Rejected)];
-        assert_eq!(violations(&record(&beyond)), Vec::<String>::new());
+        assert_eq!(violations(&record(&out_of_window)), Vec::<String>::new());
     }
 }

@@ -17,26 +17,26 @@ pub fn violations(record: &Record) -> Vec<String> {
             None => accepted.entry(&attempt.serial).or_default().push((u64::MAX, attempt)),
         }
     }
-    accepted.values().flat_map(|logins| violations_of_token(logins)).collect()
+    accepted.values().flat_map(|logins| token_violations(logins)).collect()
 }
 
-fn violations_of_token(accepted: &[(u64, &Attempt)]) -> Vec<String> {
+fn token_violations(accepted: &[(u64, &Attempt)]) -> Vec<String> {
     let mut found = Vec::new();
     for (position, (counter, attempt)) in accepted.iter().enumerate() {
         if attempt.counter().is_none() {
             found.push(format!("invalid OTP accepted: {attempt}"));
             continue;
         }
-        for (other, another) in accepted.iter().skip(position.saturating_add(1)) {
-            if another.counter().is_none() {
+        for (other_counter, other_attempt) in accepted.iter().skip(position.saturating_add(1)) {
+            if other_attempt.counter().is_none() {
                 continue;
             }
-            let is_out_of_order = (other < counter && attempt.ended < another.started)
-                || (counter < other && another.ended < attempt.started);
-            if counter == other {
-                found.push(format!("accepted twice: {attempt}; and {another}"));
+            let is_out_of_order = (other_counter < counter && attempt.ended < other_attempt.started)
+                || (counter < other_counter && other_attempt.ended < attempt.started);
+            if counter == other_counter {
+                found.push(format!("accepted twice: {attempt}; and {other_attempt}"));
             } else if is_out_of_order {
-                found.push(format!("OTP accepted after a later one: {attempt}; and {another}"));
+                found.push(format!("OTP accepted after a later one: {attempt}; and {other_attempt}"));
             }
         }
     }
@@ -52,8 +52,8 @@ mod tests {
 
     #[test]
     fn detects_otp_accepted_on_two_nodes() {
-        let twice = [attempt(0, 9, 1, Valid(4), Accepted), attempt(1, 8, 2, Valid(4), Accepted)];
-        assert_eq!(violations(&record(&twice)).len(), 1);
+        let attempts = [attempt(0, 9, 1, Valid(4), Accepted), attempt(1, 8, 2, Valid(4), Accepted)];
+        assert_eq!(violations(&record(&attempts)).len(), 1);
     }
 
     #[test]
@@ -92,11 +92,11 @@ mod tests {
 
     #[test]
     fn detects_replay_after_unknown_outcome() {
-        let twice = [
+        let attempts = [
             attempt(0, 9, 1, Valid(4), Unavailable),
             attempt(10, 19, 3, Valid(4), Accepted),
             attempt(30, 39, 2, Valid(4), Accepted),
         ];
-        assert_eq!(violations(&record(&twice)).len(), 1);
+        assert_eq!(violations(&record(&attempts)).len(), 1);
     }
 }

@@ -37,13 +37,13 @@ pub fn violations(record: &Record, listing: &Listing) -> Vec<String> {
 fn otp_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
     let next = |attempt: &&&Attempt| attempt.counter().map(|counter| counter.saturating_add(1));
     let accepted = attempts.iter().filter(|attempt| attempt.outcome == Outcome::Accepted);
-    let at_least = accepted.filter_map(|attempt| next(&attempt)).max().unwrap_or(0);
-    let possible = attempts.iter().filter(|attempt| attempt.may_have_been_accepted());
-    let at_most = possible.filter_map(|attempt| next(&attempt)).max().unwrap_or(0);
+    let lower_bound = accepted.filter_map(|attempt| next(&attempt)).max().unwrap_or(0);
+    let maybe_accepted = attempts.iter().filter(|attempt| attempt.may_have_been_accepted());
+    let upper_bound = maybe_accepted.filter_map(|attempt| next(&attempt)).max().unwrap_or(0);
     let in_range =
-        u64::try_from(counters.next_counter).is_ok_and(|next| (at_least..=at_most).contains(&next));
+        u64::try_from(counters.next_counter).is_ok_and(|next| (lower_bound..=upper_bound).contains(&next));
     (!in_range).then(|| {
-        format!("{serial}: the counter is {}, expected {at_least} to {at_most}", counters.next_counter)
+        format!("{serial}: the counter is {}, expected {lower_bound} to {upper_bound}", counters.next_counter)
     })
 }
 
@@ -52,7 +52,7 @@ fn fail_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCo
     // the last definite success must not.
     let last_possible_success =
         attempts.iter().filter(|attempt| attempt.may_have_been_accepted()).map(|attempt| attempt.ended).max();
-    let at_least = attempts
+    let lower_bound = attempts
         .iter()
         .filter(|attempt| attempt.outcome == Outcome::Rejected)
         .filter(|attempt| {
@@ -67,15 +67,18 @@ fn fail_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCo
         .filter(|attempt| attempt.outcome == Outcome::Accepted)
         .map(|attempt| attempt.started)
         .max();
-    let at_most = attempts
+    let upper_bound = attempts
         .iter()
         .filter(|attempt| attempt.outcome == Outcome::Rejected || attempt.outcome.is_unknown())
         .filter(|attempt| last_success.is_none_or(|success| success <= attempt.ended))
         .count();
     let in_range =
-        usize::try_from(counters.fail_count).is_ok_and(|count| (at_least..=at_most).contains(&count));
+        usize::try_from(counters.fail_count).is_ok_and(|count| (lower_bound..=upper_bound).contains(&count));
     (!in_range).then(|| {
-        format!("{serial}: the fail counter is {}, expected {at_least} to {at_most}", counters.fail_count)
+        format!(
+            "{serial}: the fail counter is {}, expected {lower_bound} to {upper_bound}",
+            counters.fail_count
+        )
     })
 }
 

@@ -11,13 +11,13 @@ use crate::wait::TIMEOUT;
 
 /// Reports every period in which the cluster should have answered but did not.
 pub fn violations(record: &Record) -> Vec<String> {
-    let unanswered = |(from, answer, until): &(Duration, Option<Duration>, Duration)| {
+    let is_too_slow = |(from, answer, until): &(Duration, Option<Duration>, Duration)| {
         let first = answer.unwrap_or(*until);
         first.saturating_sub(*from) > TIMEOUT
     };
     quorum_periods(record)
         .iter()
-        .filter(|span| unanswered(span))
+        .filter(|span| is_too_slow(span))
         .map(|(from, answer, until)| {
             format!(
                 "a quorum was connected from {} to {} ms; first response: {}",
@@ -30,7 +30,7 @@ pub fn violations(record: &Record) -> Vec<String> {
 }
 
 /// Returns the time to the first response after each recovery of quorum, excluding startup.
-pub fn recoveries(record: &Record) -> Vec<Duration> {
+pub fn recovery_times(record: &Record) -> Vec<Duration> {
     let spans = quorum_periods(record);
     spans.iter().skip(1).filter_map(|(from, answer, _)| Some((*answer)?.saturating_sub(*from))).collect()
 }
@@ -54,8 +54,8 @@ fn quorum_periods(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)
         .map(|(majority, until)| {
             // Time before the first request does not count.
             let from = majority.from.max(*first);
-            let within = answers.iter().filter(|(sent, _)| (from..until).contains(sent));
-            (from, within.map(|(_, answered)| *answered).min(), until)
+            let in_period = answers.iter().filter(|(sent, _)| (from..until).contains(sent));
+            (from, in_period.map(|(_, answered)| *answered).min(), until)
         })
         .collect()
 }
@@ -73,14 +73,14 @@ mod tests {
     /// Checks a history in which quorum is lost at 10 s and regained at 20 s.
     #[track_caller]
     fn assert_recovery_results(attempts: &[crate::history::Attempt], violations: usize, recoveries: &[u64]) {
-        let majority =
+        let to_change =
             |(seconds, exists)| QuorumChange { from: Duration::from_secs(seconds), has_quorum: exists };
-        let majorities = [(0, true), (10, false), (20, true)].map(majority).to_vec();
-        let record = Record { quorum_changes: majorities, ..record(attempts) };
+        let changes = [(0, true), (10, false), (20, true)].map(to_change).to_vec();
+        let record = Record { quorum_changes: changes, ..record(attempts) };
         let found = super::violations(&record);
         assert_eq!(found.len(), violations, "{found:?}");
         let expected: Vec<Duration> = recoveries.iter().map(|ms| Duration::from_millis(*ms)).collect();
-        assert_eq!(super::recoveries(&record), expected);
+        assert_eq!(recovery_times(&record), expected);
     }
 
     #[test]

@@ -33,20 +33,20 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let node_clients = cluster.node_clients().await?;
     for round in 1..=ROUNDS {
         let users = Token::batch(&format!("USER{round}-"), 96, TokenKind::Hotp, rng);
-        let guessed = Token::batch(&format!("GUESSED{round}-"), 12, TokenKind::Hotp, rng);
+        let guess_targets = Token::batch(&format!("GUESSED{round}-"), 12, TokenKind::Hotp, rng);
         load::enroll_all(&node_clients, &users).await?;
-        load::enroll_all(&node_clients, &guessed).await?;
+        load::enroll_all(&node_clients, &guess_targets).await?;
         let mut clients = Load::default();
         for chunk in users.chunks(8) {
             clients.spawn_logins(chunk.to_vec(), &node_clients);
         }
-        for chunk in guessed.chunks(3) {
+        for chunk in guess_targets.chunks(3) {
             clients.spawn_wrong_otp_logins(chunk.to_vec(), &node_clients);
         }
         for admin in 0..6 {
             clients.spawn_enrollments(&format!("NEW{round}-{admin}-"), rng.next_u64(), &node_clients);
         }
-        cluster.wait_accepted(LOGINS_BEFORE_KILL).await?;
+        cluster.wait_for_logins(LOGINS_BEFORE_KILL).await?;
         wait::until("requests to be answered", || async {
             (clients.completed() >= REQUESTS_BEFORE_KILL).then_some(())
         })
@@ -79,13 +79,14 @@ async fn check_after_restart(
 ) -> Result<()> {
     let listing = invariant::liveness::check(node_clients, &format!("round-{round}"), rng).await?;
     let record = cluster.history().record();
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
+    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
     // Replay each user's last accepted OTP.
-    let last = users.iter().filter_map(|token| {
-        let accepted = before.attempts_of(&token.serial).filter(|one| one.outcome == Outcome::Accepted);
+    let last_otps = users.iter().filter_map(|token| {
+        let accepted =
+            before.attempts_of(&token.serial).filter(|attempt| attempt.outcome == Outcome::Accepted);
         Some((token, accepted.filter_map(crate::history::Attempt::counter).max()?))
     });
-    let replays: Vec<_> = last.zip(node_clients.iter().cycle()).collect();
+    let replays: Vec<_> = last_otps.zip(node_clients.iter().cycle()).collect();
     stream::iter(replays)
         .for_each_concurrent(16, |((token, counter), client)| async move {
             client.login(token, counter).await;

@@ -71,15 +71,15 @@ async fn scenario(
     invariant::liveness::check(&others, "corrupt", rng).await?;
 
     fs::remove_dir_all(cluster.data_dir(follower)?)?;
-    let alive: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != follower).collect();
-    let new = operator::replace(cluster, &alive, follower).await?;
+    let survivors: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != follower).collect();
+    let new = operator::replace(cluster, &survivors, follower).await?;
     summary.add("came back as node", new);
     let node_clients = cluster.node_clients().await?;
     let listing = invariant::liveness::check(&node_clients, "replaced", rng).await?;
     invariant::equal_digests::check(&node_clients, 3).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 fn largest_segment(data_dir: &Path) -> Result<PathBuf> {

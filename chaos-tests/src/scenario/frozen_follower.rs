@@ -48,16 +48,17 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for _ in 0..2 {
         cluster.freeze(follower)?;
         let (accepted, ()) =
-            tokio::join!(cluster.wait_accepted(LOGINS_PER_FREEZE), wait::pause(FREEZE_DURATION));
+            tokio::join!(cluster.wait_for_logins(LOGINS_PER_FREEZE), wait::pause(FREEZE_DURATION));
         accepted?;
         cluster.thaw(follower)?;
         cluster.wait_ready(&[follower]).await?;
         // The follower has caught up once it answers a request that needs a read barrier.
-        let thawed = node_clients
+        let follower_client = node_clients
             .iter()
             .find(|client| client.node == Some(follower))
             .context("no client for the follower")?;
-        wait::until("the thawed node to list tokens", || async { thawed.tokens().await.ok() }).await?;
+        wait::until("the thawed node to list tokens", || async { follower_client.tokens().await.ok() })
+            .await?;
         wait::pause(Duration::from_secs(1)).await;
     }
     clients.stop().await?;
@@ -75,7 +76,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     ensure!(new_term == term, "the term went from {term} to {new_term}: there was an election");
     invariant::check_history(&record)?;
     let listing = invariant::liveness::check(&node_clients, "ice", rng).await?;
-    invariant::ensure_none(
+    invariant::ensure_holds(
         "nothing_lost",
         &invariant::nothing_lost::violations(&cluster.history().record(), &listing),
     )

@@ -179,7 +179,7 @@ async fn kill_all_under_load(
 pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let node_clients = cluster.node_clients().await?;
-        let leader = cluster.wait_leader().await?;
+        let leader = cluster.wait_for_leader().await?;
         let follower = node_clients
             .iter()
             .find(|client| client.node != Some(leader))
@@ -187,19 +187,19 @@ pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
             .clone();
         let targets = std::slice::from_ref(&follower);
         let users = load::enroll_hotp(&node_clients, "AGAIN", 96, rng).await?;
-        let guessed = load::enroll_hotp(&node_clients, "GUESSED", 16, rng).await?;
+        let guess_targets = load::enroll_hotp(&node_clients, "GUESSED", 16, rng).await?;
         let mut clients = Load::default();
         for chunk in users.chunks(6) {
             clients.spawn_logins(chunk.to_vec(), targets);
         }
-        for chunk in guessed.chunks(2) {
+        for chunk in guess_targets.chunks(2) {
             clients.spawn_wrong_otp_logins(chunk.to_vec(), targets);
         }
         wait_for_requests(&clients).await?;
         for _ in 0..ROUNDS {
             drop_responses(cluster, leader, follower.node.unwrap_or_default()).await;
             // The next round needs requests in flight.
-            cluster.wait_accepted(1).await?;
+            cluster.wait_for_logins(1).await?;
         }
         clients.stop().await?;
         let listing = liveness::check(&node_clients, "again", rng).await?;

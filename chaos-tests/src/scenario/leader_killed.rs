@@ -80,12 +80,12 @@ pub(super) async fn disrupt_leaders(
     rng: &mut SeededRng,
     fault: Fault,
     rounds: usize,
-    logins_between: usize,
+    logins_per_round: usize,
 ) -> Result<()> {
     let observer = cluster.cluster_client().await?;
     for _ in 0..rounds {
         wait::pause(Duration::from_millis(rng.between(1_200, 1_800))).await;
-        cluster.wait_accepted(logins_between).await?;
+        cluster.wait_for_logins(logins_per_round).await?;
         let leader = cluster.leader(&observer).await?;
         match fault {
             Fault::Killed => {

@@ -34,7 +34,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         clients.spawn_logins(chunk.to_vec(), std::slice::from_ref(client));
     }
     for cut in PARTITIONS {
-        let leader = cluster.wait_leader().await?;
+        let leader = cluster.wait_for_leader().await?;
         let mut active_faults = ActiveFaults::default();
         cut.inject(cluster, rng, &mut active_faults).await?;
         let started = cluster.history().now();
@@ -49,7 +49,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             format!("{} ms", elapsed.as_millis()),
         );
         wait::pause(Duration::from_secs(1)).await;
-        cluster.wait_accepted(LOGINS_PER_PARTITION).await?;
+        cluster.wait_for_logins(LOGINS_PER_PARTITION).await?;
         active_faults.heal(cluster).await?;
     }
     clients.stop().await?;

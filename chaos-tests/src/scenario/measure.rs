@@ -119,7 +119,8 @@ async fn stop_leaders(
 
 fn report_downtime(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
     gaps.sort_unstable();
-    let percentile = |part: usize| gaps.get((gaps.len() * part / 100).min(gaps.len().saturating_sub(1)));
+    let percentile =
+        |percent: usize| gaps.get((gaps.len() * percent / 100).min(gaps.len().saturating_sub(1)));
     let ms = |gap: Option<&Duration>| gap.map_or(0, Duration::as_millis);
     summary.add("times", gaps.len());
     summary.add(

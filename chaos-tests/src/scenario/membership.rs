@@ -30,7 +30,7 @@ pub async fn run() -> Result<ScenarioReport> {
 }
 
 /// State shared by the steps of the scenario.
-struct Steps<'a> {
+struct ScenarioState<'a> {
     cluster: &'a mut Cluster,
     load: Load,
     tokens: Vec<Token>,
@@ -42,7 +42,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let node_clients = cluster.node_clients().await?;
     load::enroll_all(&node_clients, &tokens).await?;
     let observer = cluster.cluster_client().await?;
-    let mut steps = Steps { cluster, load: Load::default(), tokens, observer };
+    let mut steps = ScenarioState { cluster, load: Load::default(), tokens, observer };
     steps.start_clients(1).await?;
     for id in 2..=5 {
         steps.grow(id).await?;
@@ -72,7 +72,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     invariant::check_all(steps.cluster.history(), &node_clients, rng).await
 }
 
-impl Steps<'_> {
+impl ScenarioState<'_> {
     /// Starts clients that log in on the given node.
     async fn start_clients(&mut self, id: u64) -> Result<()> {
         let chunk = self.tokens.split_off(self.tokens.len().saturating_sub(TOKENS_PER_NODE));
@@ -88,7 +88,7 @@ impl Steps<'_> {
     }
 
     async fn wait_for_logins(&self) -> Result<()> {
-        self.cluster.wait_accepted(LOGINS_PER_STEP).await
+        self.cluster.wait_for_logins(LOGINS_PER_STEP).await
     }
 
     /// Waits until the members are exactly `expected` and all of them are voters.

@@ -20,7 +20,7 @@ use crate::test_client::TestClient;
 use crate::wait;
 
 /// The default rounds. The faults of a round are injected in order and healed together.
-const SEQUENCE: [&[Fault]; 15] = [
+const FAULT_SEQUENCE: [&[Fault]; 15] = [
     &[Fault::LeaderKilled],
     &[Fault::FollowerKilled, Fault::Snapshot],
     &[Fault::ClockStep, Fault::LeaderFrozen],
@@ -101,7 +101,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             report.undecided
         ),
     );
-    invariant::ensure_none("nothing_lost", &lost)?;
+    invariant::ensure_holds("nothing_lost", &lost)?;
     invariant::check_history(&record)?;
     ensure!(report.undecided * 20 <= report.linearizable, "too many histories could not be decided");
     Ok(())
@@ -110,7 +110,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
 /// The tokens, grouped by workload.
 struct Tokens {
     /// Tokens whose OTPs are sent to all nodes concurrently.
-    contested: Vec<Token>,
+    shared_tokens: Vec<Token>,
     /// Tokens whose logins rotate across the nodes.
     regular: Vec<Token>,
     /// Tokens whose OTPs an attacker tries to guess.
@@ -122,7 +122,7 @@ struct Tokens {
 impl Tokens {
     fn new(rng: &mut SeededRng) -> Self {
         Self {
-            contested: Token::batch("CONTESTED", 160, TokenKind::Hotp, rng),
+            shared_tokens: Token::batch("CONTESTED", 160, TokenKind::Hotp, rng),
             regular: Token::batch("OWNED", 64, TokenKind::Hotp, rng),
             guess_targets: Token::batch("GUESSED", 12, TokenKind::Hotp, rng),
             totp: Token::batch("TIMED", 60, TokenKind::Totp, rng),
@@ -130,11 +130,11 @@ impl Tokens {
     }
 
     fn all(&self) -> Vec<Token> {
-        [&self.contested, &self.regular, &self.guess_targets].into_iter().flatten().cloned().collect()
+        [&self.shared_tokens, &self.regular, &self.guess_targets].into_iter().flatten().cloned().collect()
     }
 
     async fn enroll(&self, node_clients: &[TestClient]) -> Result<()> {
-        for tokens in [&self.contested, &self.regular, &self.guess_targets, &self.totp] {
+        for tokens in [&self.shared_tokens, &self.regular, &self.guess_targets, &self.totp] {
             load::enroll_all(node_clients, tokens).await?;
         }
         Ok(())
@@ -142,7 +142,7 @@ impl Tokens {
 
     fn clients(&self, node_clients: &[TestClient], rng: &mut SeededRng) -> Load {
         let mut clients = Load::default();
-        for chunk in self.contested.chunks(20) {
+        for chunk in self.shared_tokens.chunks(20) {
             clients.spawn_simultaneous_logins(chunk.to_vec(), node_clients);
         }
         for chunk in self.regular.chunks(8) {
@@ -155,7 +155,7 @@ impl Tokens {
         for admin in 0..2 {
             clients.spawn_enrollments(&format!("NEW-{admin}-"), rng.next_u64(), node_clients);
         }
-        clients.spawn_token_reads(self.contested.clone(), node_clients);
+        clients.spawn_token_reads(self.shared_tokens.clone(), node_clients);
         clients.spawn_token_reads([self.regular.clone(), self.guess_targets.clone()].concat(), node_clients);
         clients
     }
@@ -182,11 +182,11 @@ impl ShuffledFaults {
 }
 
 async fn inject_faults(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<()> {
-    cluster.wait_accepted(LOGINS_PER_ROUND).await?;
+    cluster.wait_for_logins(LOGINS_PER_ROUND).await?;
     if let Some(seconds) = environment::optional_number("TESSERA_CHAOS_SECONDS") {
         return random_rounds(cluster, rng, Duration::from_secs(seconds)).await;
     }
-    for faults in SEQUENCE {
+    for faults in FAULT_SEQUENCE {
         let fault_duration = Duration::from_millis(rng.between(1_500, 2_500));
         round(cluster, rng, faults, fault_duration).await?;
     }
@@ -228,7 +228,7 @@ async fn round(
     wait::pause(fault_duration).await;
     active_faults.heal(cluster).await?;
     scenario::progress(cluster, "healed");
-    cluster.wait_accepted(LOGINS_PER_ROUND).await
+    cluster.wait_for_logins(LOGINS_PER_ROUND).await
 }
 
 fn add_statistics(summary: &mut ScenarioReport, record: &Record) {
@@ -242,7 +242,7 @@ fn add_statistics(summary: &mut ScenarioReport, record: &Record) {
         record.enrollments.iter().filter(|enrollment| enrollment.acknowledged).count(),
     );
     summary.set_outcomes(record);
-    let mut recoveries = recovers::recoveries(record);
+    let mut recoveries = recovers::recovery_times(record);
     recoveries.sort_unstable();
     let median = recoveries.get(recoveries.len() / 2).copied().unwrap_or_default();
     let worst = recoveries.last().copied().unwrap_or_default();
@@ -264,7 +264,7 @@ mod tests {
     #[test]
     fn the_fixed_sequence_has_every_kind_of_fault() {
         for fault in Fault::HARD.iter().chain(&Fault::SOFT) {
-            assert!(SEQUENCE.iter().any(|round| round.contains(fault)), "{fault:?}");
+            assert!(FAULT_SEQUENCE.iter().any(|round| round.contains(fault)), "{fault:?}");
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::{load, operator, wait};
 
-const DISK_HANGS: &str = "disk-hangs";
+const HUNG_DISK_FAULT: &str = "disk-hangs";
 
 fn options() -> Options {
     Options { default_commit_timeout: true, ..Options::default() }
@@ -22,33 +22,33 @@ fn options() -> Options {
 pub async fn hung_disk() -> Result<ScenarioReport> {
     scenario::run_with("hung_disk", 3, &options(), async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;
-        let guessed = tokens.next().context("there is no token")?;
+        let probe_token = tokens.next().context("there is no token")?;
         for (role, is_leader) in [("leader", true), ("follower", false)] {
-            let leader = cluster.wait_leader().await?;
-            let hung =
+            let leader = cluster.wait_for_leader().await?;
+            let hung_node =
                 cluster.ids().into_iter().find(|id| (*id == leader) == is_leader).context("no such node")?;
-            let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != hung).collect();
-            cluster.history().mark_down(hung);
-            cluster.set_fault(hung, DISK_HANGS)?;
+            let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != hung_node).collect();
+            cluster.history().mark_down(hung_node);
+            cluster.set_fault(hung_node, HUNG_DISK_FAULT)?;
             // Keep writing, because the fault takes a moment to apply and a node only notices it when it writes.
             let writer = cluster.client_for(&others).await?;
             let writes = async {
                 loop {
-                    writer.login_with_wrong_otp(&guessed, "000000").await;
+                    writer.login_with_wrong_otp(&probe_token, "000000").await;
                     wait::pause(Duration::from_millis(100)).await;
                 }
             };
             let reason = tokio::select! {
-                reason = ready_serves::wait_until_not_ready(cluster, hung) => reason,
+                reason = ready_serves::wait_until_not_ready(cluster, hung_node) => reason,
                 failed = writes => failed,
             };
             summary.add(&format!("/readyz of the {role}"), reason?);
             wait_all_serving(cluster, &node_clients, &others, &mut tokens).await?;
-            wait_for_status_warning(cluster, &writer, &others, hung).await?;
-            cluster.clear_fault(hung, DISK_HANGS)?;
+            wait_for_status_warning(cluster, &writer, &others, hung_node).await?;
+            cluster.clear_fault(hung_node, HUNG_DISK_FAULT)?;
             wait_all_serving(cluster, &node_clients, &cluster.ids(), &mut tokens).await?;
         }
-        invariant::ensure_none(
+        invariant::ensure_holds(
             "no_false_rejection",
             &invariant::no_false_rejection::violations(&cluster.history().record()),
         )
@@ -60,7 +60,7 @@ async fn wait_for_status_warning(
     cluster: &Cluster,
     client: &TestClient,
     node_ids: &[u64],
-    hung: u64,
+    hung_node: u64,
 ) -> Result<()> {
     wait::until("one leader, three reachable nodes and no failure tolerance", || async {
         let status = client.client().cluster_status().await.ok()?;
@@ -69,7 +69,7 @@ async fn wait_for_status_warning(
         (all_reachable && leaders == 1 && status.tolerates == Some(0)).then_some(())
     })
     .await?;
-    let warning = format!("node {hung}: a write to its disk has stalled");
+    let warning = format!("node {hung_node}: a write to its disk has stalled");
     wait::until(&warning, || async {
         operator::run_ok(cluster, node_ids, &["cluster", "status"])
             .await
@@ -84,7 +84,7 @@ async fn wait_for_status_warning(
 pub async fn minority() -> Result<ScenarioReport> {
     scenario::run_with("minority", 5, &options(), async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;
-        let leader = cluster.wait_leader().await?;
+        let leader = cluster.wait_for_leader().await?;
         let mut majority: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
         let follower = majority.pop().context("there is no follower")?;
         cluster.network().partition(&[leader, follower], &majority);

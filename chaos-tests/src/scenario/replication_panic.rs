@@ -23,7 +23,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let node_clients = cluster.node_clients().await?;
     for (round, panic) in PANICS.into_iter().enumerate() {
         let users = load::enroll_hotp(&node_clients, &format!("PANIC-{round}-"), 4, rng).await?;
-        let leader = cluster.wait_leader().await?;
+        let leader = cluster.wait_for_leader().await?;
         let mut clients = Load::default();
         clients.spawn_logins(users, &node_clients);
         let started = cluster.history().now();
@@ -40,6 +40,6 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let listing = invariant::liveness::check(&node_clients, "after", rng).await?;
     invariant::equal_digests::check(&node_clients, 3).await?;
     let record = cluster.history().record();
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
+    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
     invariant::check_history(&record)
 }

@@ -45,12 +45,12 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for token in &early {
         client.login(token, 0).await;
     }
-    let replayed = no_replay::violations(&cluster.history().record());
+    let replays = no_replay::violations(&cluster.history().record());
     summary.add("losses found", lost.len());
-    summary.add("replays found", replayed.len());
+    summary.add("replays found", replays.len());
     // Five enrollments and five counters are lost, and five OTPs are replayed.
     ensure!(lost.len() == 10, "not every loss was found: {lost:?}");
-    ensure!(replayed.len() == 5, "not every replay was found: {replayed:?}");
+    ensure!(replays.len() == 5, "not every replay was found: {replays:?}");
     Ok(())
 }
 

@@ -58,16 +58,16 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         let role = if cluster.leader(&cluster_client).await? == id { "leader" } else { "follower" };
         let started = cluster.history().now();
         cluster.terminate(id).await?;
-        let stopped = cluster.history().now();
+        let stopped_at = cluster.history().now();
         cluster.restart(&[id]).await?;
         wait::pause(Duration::from_secs(1)).await;
-        cluster.wait_accepted(1).await?;
+        cluster.wait_for_logins(1).await?;
         let gap = cluster.history().record().longest_gap(started);
         summary.add(
             &format!("restart of {role} {id}"),
             format!(
                 "stopped within {} ms, longest time without a success {} ms",
-                stopped.saturating_sub(started).as_millis(),
+                stopped_at.saturating_sub(started).as_millis(),
                 gap.as_millis()
             ),
         );

@@ -62,10 +62,10 @@ async fn scenario(
 
     wait::pause(OBSERVATION_PERIOD).await;
     match election {
-        Election::WithinCommitTimeout => stays_ready(&urls).await?,
+        Election::WithinCommitTimeout => check_stays_ready(&urls).await?,
         Election::BeyondCommitTimeout => {
             wait::until("no node to be ready", || async {
-                (ready_nodes(&urls).await.ok()? == 0).then_some(())
+                (count_ready(&urls).await.ok()? == 0).then_some(())
             })
             .await?;
             summary.add("ready without a leader", format!("{} ms", started.elapsed().as_millis()));
@@ -82,20 +82,20 @@ async fn scenario(
 }
 
 /// Checks that at least one node stays ready during the election.
-async fn stays_ready(urls: &[String]) -> Result<()> {
+async fn check_stays_ready(urls: &[String]) -> Result<()> {
     wait::until("a node to be ready during the election", || async {
-        (ready_nodes(urls).await.ok()? > 0).then_some(())
+        (count_ready(urls).await.ok()? > 0).then_some(())
     })
     .await?;
     let started = Instant::now();
     while started.elapsed() < OBSERVATION_PERIOD {
         wait::pause(Duration::from_millis(50)).await;
-        ensure!(ready_nodes(urls).await? > 0, "no node is ready before the commit timeout expired");
+        ensure!(count_ready(urls).await? > 0, "no node is ready before the commit timeout expired");
     }
     Ok(())
 }
 
-async fn ready_nodes(urls: &[String]) -> Result<usize> {
+async fn count_ready(urls: &[String]) -> Result<usize> {
     let answers = join_all(urls.iter().map(|url| http::request(url, "/readyz", None))).await;
     answers.into_iter().map(|answer| Ok(usize::from(answer?.status == 200))).sum()
 }

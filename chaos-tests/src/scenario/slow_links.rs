@@ -13,7 +13,7 @@ use crate::load;
 use crate::scenario::{self, ScenarioReport};
 
 /// Enough tokens that replicating them over a throttled link takes several heartbeat intervals.
-const MISSED_TOKENS: usize = 400;
+const BACKLOG_TOKENS: usize = 400;
 /// One-way latencies between data centers and between continents.
 const DELAYS_MS: [u64; 2] = [20, 100];
 
@@ -24,22 +24,22 @@ pub async fn run() -> Result<ScenarioReport> {
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let leader = cluster.wait_leader().await?;
-    let (lagging, others): (Vec<_>, Vec<_>) = {
+    let leader = cluster.wait_for_leader().await?;
+    let (slow_client, others): (Vec<_>, Vec<_>) = {
         let follower = cluster.ids().into_iter().find(|id| *id != leader);
         node_clients.iter().cloned().partition(|client| client.node == follower)
     };
-    let lagging = lagging.first().context("there is no follower")?;
-    let follower = lagging.node.context("expected a single-node client")?;
+    let slow_client = slow_client.first().context("there is no follower")?;
+    let follower = slow_client.node.context("expected a single-node client")?;
     cluster.kill(&[follower]).await?;
-    let mut tokens = load::enroll_hotp(&others, "THIN", MISSED_TOKENS, rng).await?;
+    let mut tokens = load::enroll_hotp(&others, "THIN", BACKLOG_TOKENS, rng).await?;
 
     cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
     let started = Instant::now();
     cluster.restart(&[follower]).await?;
     summary.add("ready over 4 Mbit/s after", format!("{} ms", started.elapsed().as_millis()));
     let newest = tokens.pop().context("there is no token")?;
-    let outcome = lagging.login(&newest, 0).await;
+    let outcome = slow_client.login(&newest, 0).await;
     ensure!(outcome == Outcome::Accepted, "the ready follower returned {outcome:?} for the newest token");
 
     cluster.network().heal();
@@ -51,7 +51,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         }
     }
     // Admin requests confirm leadership first, and an election needs several round trips.
-    let leader = cluster.wait_leader().await?;
+    let leader = cluster.wait_for_leader().await?;
     cluster.kill(&[leader]).await?;
     let others: Vec<_> = node_clients.into_iter().filter(|client| client.node != Some(leader)).collect();
     load::enroll_hotp(&others, "FAR", 2, rng).await?;

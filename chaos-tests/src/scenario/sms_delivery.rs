@@ -60,12 +60,12 @@ async fn scenario(
     for round in 0..rounds {
         let phone = round.to_string();
         let description = format!("the message of round {round}");
-        let arrivals = wait::until(&description, || async {
-            Some(gateway.messages_to(&phone)).filter(|arrivals| arrivals.len() > 1)
+        let messages = wait::until(&description, || async {
+            Some(gateway.messages_to(&phone)).filter(|messages| messages.len() > 1)
         })
         .await?;
-        let [first, second, more @ ..] = arrivals.as_slice() else { continue };
-        ensure!(arrivals.iter().all(|one| one.text == first.text), "{description} changed: {arrivals:?}");
+        let [first, second, more @ ..] = messages.as_slice() else { continue };
+        ensure!(messages.iter().all(|one| one.text == first.text), "{description} changed: {messages:?}");
         waits.push(second.at.saturating_sub(first.at));
         repeated = repeated.saturating_add(u64::from(!more.is_empty()));
         let login = CheckRequest::serial(serial(round), format!("{PIN}{}", first.text));

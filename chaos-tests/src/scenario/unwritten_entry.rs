@@ -32,7 +32,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for round in 1..=ROUNDS_MAX {
         let token = Token::new(format!("AHEAD-{round}"), TokenKind::Hotp, rng);
         load::enroll_all(&node_clients, std::slice::from_ref(&token)).await?;
-        let leader = cluster.wait_leader().await?;
+        let leader = cluster.wait_for_leader().await?;
         let client = cluster.client_for(&[leader]).await?;
         cluster.set_fault(leader, "sync-delay-ms 60000")?;
         wait::pause(SETTLE_TIME).await;

@@ -46,14 +46,14 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         }
         cluster.terminate(1).await?;
         cluster.restart(&[1]).await?;
-        let upgraded = wait::until("the new format level", || async {
+        let new_status = wait::until("the new format level", || async {
             status()
                 .await
                 .filter(|status| status.nodes.iter().all(|node| node.supported_level == status.format_level))
         });
-        let new_level = upgraded.await?.format_level;
+        let new_level = new_status.await?.format_level;
         report.add("format level", format!("{}, then {}", old_level.unwrap_or(1), new_level.unwrap_or(1)));
-        cluster.wait_accepted(LOGINS_PER_STEP).await?;
+        cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         clients.stop().await?;
         invariant::all_accepted(&cluster.history().record())?;
         report.add("nodes with equal digests", invariant::equal_digests::check(&node_clients, 3).await?);
@@ -67,16 +67,16 @@ async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64
     let leader_id = leader.to_string();
     // Retry, because openraft keeps entries that are being replicated, so the follower may not need a snapshot.
     for _ in 0..SNAPSHOT_ATTEMPTS {
-        if cluster.wait_leader().await? != leader {
+        if cluster.wait_for_leader().await? != leader {
             operator::run_ok(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;
         }
         cluster.terminate(follower).await?;
-        cluster.wait_accepted(LOGINS_PER_STEP).await?;
+        cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         operator::run_ok(cluster, &[leader], &["cluster", "snapshot", &leader_id]).await?;
-        cluster.wait_accepted(LOGINS_PER_STEP).await?;
+        cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         cluster.restart(&[follower]).await?;
-        cluster.wait_accepted(LOGINS_PER_STEP).await?;
-        if snapshots_received(cluster, follower).await? > 0 && cluster.wait_leader().await? == leader {
+        cluster.wait_for_logins(LOGINS_PER_STEP).await?;
+        if snapshots_received(cluster, follower).await? > 0 && cluster.wait_for_leader().await? == leader {
             return Ok(());
         }
     }

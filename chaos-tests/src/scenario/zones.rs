@@ -28,18 +28,19 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, report: &mut Scena
 
     let (clients, node_clients) = measure::start_load(cluster, rng).await?;
     let client = node_clients.first().context("the cluster has no node")?.client();
-    let (zone, targets) = if cluster.wait_leader().await? == 3 { ("east", 1..=2) } else { ("west", 3..=3) };
+    let (zone, targets) =
+        if cluster.wait_for_leader().await? == 3 { ("east", 1..=2) } else { ("west", 3..=3) };
     client.set_config("autopilot.leader_zone", zone, None).await?;
     let moved = || async { cluster.current_leader().await.filter(|id| targets.contains(id)) };
     wait::until("a leader in the preferred zone", moved).await?;
-    cluster.wait_accepted(50).await?;
+    cluster.wait_for_logins(50).await?;
     clients.stop().await?;
     invariant::all_accepted(&cluster.history().record())?;
 
     // The zone is only a preference: if it is down, a node in another zone becomes leader.
     client.set_config("autopilot.leader_zone", "west", None).await?;
     cluster.kill(&[3]).await?;
-    ensure!(cluster.wait_leader().await? != 3, "a dead node is reported as the leader");
+    ensure!(cluster.wait_for_leader().await? != 3, "a dead node is reported as the leader");
     cluster.restart(&[3]).await?;
     measure::finish(cluster, &node_clients, rng, report).await
 }

@@ -14,24 +14,24 @@ pub(crate) enum Admin {
     List,
     /// Add a local administrator.
     #[command(after_help = "Example:\n  tessera admin add eve --new-password -")]
-    Add(Password),
+    Add(PasswordArgs),
     /// Remove a local administrator and end their sessions; the last one cannot be removed.
-    Remove(Name),
+    Remove(NameArgs),
     /// Change a local administrator's password and end their sessions.
-    SetPassword(Password),
+    SetPassword(PasswordArgs),
     /// Manage API keys for scripts and integrations.
     #[command(subcommand)]
     ApiKey(ApiKey),
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Name {
+pub(crate) struct NameArgs {
     /// Login name
     login: String,
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Password {
+pub(crate) struct PasswordArgs {
     /// Login name
     login: String,
     /// New password, at least 8 characters; `-` reads it from standard input
@@ -48,7 +48,7 @@ pub(crate) enum ApiKey {
         tessera admin api-key create inventory --expires 90d \\\n    \
         --scope admin:read --scope audit:read"
     )]
-    Create(Create),
+    Create(CreateArgs),
     /// List API keys, without their secrets.
     List,
     /// Revoke an API key.
@@ -62,7 +62,7 @@ pub(crate) struct KeyName {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Create {
+pub(crate) struct CreateArgs {
     /// Name of the key, as used in policies and the audit log
     name: String,
     /// Scope to grant; may be repeated
@@ -100,7 +100,7 @@ impl Admin {
                 client.add_admin(&new.login, &new.secret()?).await?;
                 print_result(format, &new.login, "added")
             }
-            Self::Remove(Name { login }) => {
+            Self::Remove(NameArgs { login }) => {
                 client.remove_admin(&login).await?;
                 print_result(format, &login, "removed")
             }
@@ -128,7 +128,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     }
 }
 
-impl Password {
+impl PasswordArgs {
     fn secret(&self) -> anyhow::Result<Secret> {
         if self.new_password != "-" {
             return Ok(Secret::new(self.new_password.as_str()));
@@ -140,7 +140,7 @@ impl Password {
 impl ApiKey {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Create(Create { name, scope, expires }) => {
+            Self::Create(CreateArgs { name, scope, expires }) => {
                 let new = client.create_api_key(&name, &scope, expires).await?;
                 let value = json!({ "name": name, "key": new.key.expose(), "expires": new.expires });
                 output::result(format, new.key.expose(), &value)

@@ -85,30 +85,30 @@ impl Audit {
         if let Self::Verify(Verify { file: Some(file), key: Some(key) }) = &self {
             return verify_export::verify(file, key, connection.format());
         }
-        let connected = connection.connect().await?;
+        let admin = connection.connect().await?;
         match self {
-            Self::Search(search) => search.run(&connected.client, connection.format()).await?,
-            Self::Export(export) => export.run(&connected.client, connection.format()).await?,
-            Self::Key => match connected.client.audit_key().await? {
+            Self::Search(search) => search.run(&admin.client, connection.format()).await?,
+            Self::Export(export) => export.run(&admin.client, connection.format()).await?,
+            Self::Key => match admin.client.audit_key().await? {
                 Some(key) => output::raw(key.as_bytes()),
                 None => anyhow::bail!("the cluster has no signing key yet"),
             },
-            Self::Verify(_) => return verify_nodes(connected, connection.format()).await,
+            Self::Verify(_) => return verify_nodes(admin, connection.format()).await,
         }
-        connected.finish()
+        admin.finish()
     }
 }
 
 /// Asks every node to verify its audit log, then compares the results.
-async fn verify_nodes(connected: AdminClient, format: Format) -> anyhow::Result<()> {
-    let status = connected.client.cluster_status().await?;
+async fn verify_nodes(admin: AdminClient, format: Format) -> anyhow::Result<()> {
+    let status = admin.client.cluster_status().await?;
     let mut nodes = Vec::with_capacity(status.nodes.len());
     for node in status.nodes {
-        nodes.push(verify_signed(&connected.client, node.id, node.api_url).await);
+        nodes.push(sign_and_verify(&admin.client, node.id, node.api_url).await);
     }
     let mut findings: Vec<String> = nodes.iter().filter_map(describe_violation).collect();
     if findings.is_empty()
-        && let Some(difference) = first_difference(&connected.client, &nodes).await?
+        && let Some(difference) = first_difference(&admin.client, &nodes).await?
     {
         findings.push(difference);
     }
@@ -118,7 +118,7 @@ async fn verify_nodes(connected: AdminClient, format: Format) -> anyhow::Result<
         .collect();
     let report = Report { ok: findings.is_empty() && unreachable.is_empty(), nodes, findings };
     print(&report, format)?;
-    connected.finish()?;
+    admin.finish()?;
     if !report.findings.is_empty() {
         return Err(CheckFailed("audit log verification failed".to_owned()).into());
     }
@@ -130,7 +130,7 @@ async fn verify_nodes(connected: AdminClient, format: Format) -> anyhow::Result<
 
 /// Like [`verify`], but if the log is unsigned, asks the cluster to sign it and tries again. Even a healthy cluster
 /// has no signature during its first minute.
-async fn verify_signed(client: &Client, node: String, url: String) -> NodeResult {
+async fn sign_and_verify(client: &Client, node: String, url: String) -> NodeResult {
     let outcome = verify(client, node, url).await;
     if !outcome.is_unsigned() {
         return outcome;

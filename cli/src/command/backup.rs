@@ -165,33 +165,33 @@ impl Create {
         let file =
             directory.map_or_else(|| self.file.clone(), |directory| directory.join(backup_name(now())));
         let mut writer = BackupWriter::create(&file, &secret, self.include_cluster_key.as_deref())?;
-        let connected = match connection.connect().await {
-            Ok(connected) => connected,
+        let admin = match connection.connect().await {
+            Ok(admin) => admin,
             Err(error) => {
                 writer.discard();
                 return Err(error);
             }
         };
-        let fetched = async {
-            let mut download = connected.client.backup().await?;
+        let transfer = async {
+            let mut download = admin.client.backup().await?;
             while let Some(chunk) = download.next().await? {
                 writer.push(&chunk)?;
             }
             anyhow::Ok(())
         };
-        if let Err(error) = fetched.await {
+        if let Err(error) = transfer.await {
             writer.discard();
             return Err(error);
         }
         let content = writer.finish(&secret)?;
         show(connection.format(), &file, &content, content.included_keys.is_some())?;
         if let (Some(directory), Some(keep)) = (directory, self.keep) {
-            keep_newest(directory, usize::try_from(keep)?)?;
+            prune_backups(directory, usize::try_from(keep)?)?;
         }
         if connection.format() == Format::Text && content.included_keys.is_none() {
             output::note("This backup does not contain the cluster key. Keep a copy of the key elsewhere.");
         }
-        connected.finish()
+        admin.finish()
     }
 }
 
@@ -276,7 +276,7 @@ fn backup_name(at: UnixMillis) -> String {
 }
 
 /// Deletes all but the newest `keep` backups named by [`backup_name`]. Other files are left alone.
-fn keep_newest(directory: &Path, keep: usize) -> anyhow::Result<()> {
+fn prune_backups(directory: &Path, keep: usize) -> anyhow::Result<()> {
     let is_generated = |name: &str| {
         let time = name.strip_prefix(NAME_PREFIX).and_then(|name| name.strip_suffix(NAME_SUFFIX));
         time.is_some_and(|time| time.len() == "20261122T025954Z".len() && time.ends_with('Z'))
@@ -316,7 +316,7 @@ mod tests {
         for name in backups.iter().map(String::as_str).chain(["tessera-.backup", "tessera.backup"]) {
             std::fs::write(directory.path().join(name), name).unwrap();
         }
-        keep_newest(directory.path(), 2).unwrap();
+        prune_backups(directory.path(), 2).unwrap();
         let still_exists = |name: &String| directory.path().join(name).exists();
         assert_eq!(backups.iter().map(still_exists).collect::<Vec<_>>(), [true, false, true, false]);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 4);

@@ -48,8 +48,8 @@ impl Completion {
     }
 
     async fn print(&self, names: NameKind, connection: Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+        let admin = connection.connect().await?;
+        let client = &admin.client;
         let found: Vec<String> = match names {
             NameKind::Realms => client.list_realms().await?.into_iter().map(|realm| realm.name).collect(),
             NameKind::Resolvers => {
@@ -67,7 +67,7 @@ impl Completion {
             }
         };
         found.iter().filter(|name| name.starts_with(&self.begin)).for_each(|name| output::line(name));
-        connected.finish()
+        admin.finish()
     }
 }
 

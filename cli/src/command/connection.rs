@@ -87,7 +87,7 @@ impl Connection {
 
     fn builder(&self, urls: &[String], ca: Option<String>) -> anyhow::Result<ClientBuilder> {
         if urls.is_empty() {
-            return Err(Self::no_server().into());
+            return Err(Self::no_server_error().into());
         }
         let mut builder =
             Client::builder().urls(urls.iter().cloned()).timeout(Duration::from_secs(self.timeout));
@@ -100,7 +100,7 @@ impl Connection {
         Ok(builder)
     }
 
-    fn no_server() -> UsageError {
+    fn no_server_error() -> UsageError {
         let sessions = Self::sessions().unwrap_or_default();
         UsageError(match sessions.server_urls().as_slice() {
             [] => "no server specified: pass --url, set TESSERA_URL, or run `tessera login --url URL`"
@@ -174,7 +174,7 @@ impl Connection {
     }
 
     /// Builds a client for `urls` without a session.
-    pub(super) fn anonymous_at(&self, urls: &[String]) -> anyhow::Result<Client> {
+    pub(super) fn anonymous_client(&self, urls: &[String]) -> anyhow::Result<Client> {
         Ok(self.builder(urls, self.trusted_ca()?)?.build()?)
     }
 
@@ -210,9 +210,9 @@ impl Connection {
         run: impl AsyncFnOnce(C, &Client, Format) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         block_on(async {
-            let connected = self.connect().await?;
-            run(command, &connected.client, self.format()).await?;
-            connected.finish()
+            let admin = self.connect().await?;
+            run(command, &admin.client, self.format()).await?;
+            admin.finish()
         })
     }
 

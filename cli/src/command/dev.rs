@@ -17,7 +17,7 @@ use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use self::data_dir::{ADMIN, Directory, Options};
+use self::data_dir::{ADMIN, DevDir, Options};
 use self::process::Children;
 use crate::output;
 
@@ -69,7 +69,7 @@ impl Dev {
             radius_port: self.radius_port,
             admin_password: self.admin_password,
         };
-        let directory = Directory::plan(&self.data_dir, options)?;
+        let directory = DevDir::plan(&self.data_dir, options)?;
         directory.check_ports()?;
         let directory = directory.prepare()?;
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
@@ -77,7 +77,7 @@ impl Dev {
     }
 }
 
-async fn run(mut directory: Directory, with_demo: bool) -> anyhow::Result<()> {
+async fn run(mut directory: DevDir, with_demo: bool) -> anyhow::Result<()> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut children = Children::start(&directory)?;
@@ -103,7 +103,7 @@ async fn run(mut directory: Directory, with_demo: bool) -> anyhow::Result<()> {
 
 /// Handles a signal during startup. Returns `Ok(false)` if startup had in fact finished, and an error
 /// otherwise.
-async fn handle_early_signal(cause: &str, directory: &Directory, with_demo: bool) -> anyhow::Result<bool> {
+async fn handle_early_signal(cause: &str, directory: &DevDir, with_demo: bool) -> anyhow::Result<bool> {
     let client = Client::builder().urls(directory.urls()).build()?;
     let nodes = timeout(FINAL_CHECK_TIMEOUT, client.readyz()).await.unwrap_or_default();
     let is_ready = !nodes.is_empty() && nodes.iter().all(|node| node.healthy);
@@ -112,7 +112,7 @@ async fn handle_early_signal(cause: &str, directory: &Directory, with_demo: bool
 }
 
 /// Waits until every node is ready, creates the demo data, and prints usage instructions.
-async fn bring_up(directory: &mut Directory, children: &mut Children, with_demo: bool) -> anyhow::Result<()> {
+async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bool) -> anyhow::Result<()> {
     let client = Client::builder().urls(directory.urls()).build()?;
     wait_until_ready(&client, directory, children).await?;
     let demo = if with_demo {
@@ -149,7 +149,7 @@ async fn bring_up(directory: &mut Directory, children: &mut Children, with_demo:
 
 async fn wait_until_ready(
     client: &Client,
-    directory: &Directory,
+    directory: &DevDir,
     children: &mut Children,
 ) -> anyhow::Result<()> {
     let deadline = Instant::now() + READY_TIMEOUT;

@@ -14,8 +14,8 @@ pub(crate) struct Doctor {}
 
 impl Doctor {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let report = connected.client.doctor().await?;
+        let admin = connection.connect().await?;
+        let report = admin.client.doctor().await?;
         match connection.format() {
             Format::Json => output::json(&report)?,
             Format::Text => {
@@ -23,7 +23,7 @@ impl Doctor {
                 output::line(&summary(&report.findings));
             }
         }
-        connected.finish()?;
+        admin.finish()?;
         if report.ok { Ok(()) } else { Err(CheckFailed("serious problems found".to_owned()).into()) }
     }
 }
@@ -46,7 +46,7 @@ fn summary(findings: &[Finding]) -> String {
     if findings.is_empty() {
         return "no problems found".to_owned();
     }
-    let serious = findings.iter().filter(|finding| finding.severity == Severity::Serious).count();
-    let warnings = findings.len() - serious;
-    format!("{serious} serious, {warnings} {}", if warnings == 1 { "warning" } else { "warnings" })
+    let serious_count = findings.iter().filter(|finding| finding.severity == Severity::Serious).count();
+    let warnings = findings.len() - serious_count;
+    format!("{serious_count} serious, {warnings} {}", if warnings == 1 { "warning" } else { "warnings" })
 }

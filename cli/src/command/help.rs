@@ -27,10 +27,10 @@ pub(super) fn hide_global_options(root: Command) -> Command {
     let shared: Vec<clap::Arg> =
         root.get_arguments().filter(|option| option.is_global_set()).cloned().collect();
     let hidden: Vec<clap::Arg> = shared.into_iter().map(|option| option.hide(true)).collect();
-    each_subcommand(root, &|name, command| decorate(command, &hidden, name))
+    map_subcommands(root, &|name, command| decorate(command, &hidden, name))
 }
 
-fn each_subcommand(command: Command, change: &dyn Fn(&str, Command) -> Command) -> Command {
+fn map_subcommands(command: Command, change: &dyn Fn(&str, Command) -> Command) -> Command {
     let names: Vec<String> = command.get_subcommands().map(|inner| inner.get_name().to_owned()).collect();
     names.iter().fold(command, |command, name| command.mut_subcommand(name, |inner| change(name, inner)))
 }
@@ -40,7 +40,7 @@ fn each_subcommand(command: Command, change: &dyn Fn(&str, Command) -> Command) 
 fn decorate(command: Command, hidden: &[clap::Arg], path: &str) -> Command {
     let command = command.args(hidden);
     if command.has_subcommands() {
-        return each_subcommand(command, &|name, inner| decorate(inner, hidden, &format!("{path} {name}")));
+        return map_subcommands(command, &|name, inner| decorate(inner, hidden, &format!("{path} {name}")));
     }
     let Some(shared) = footer(path) else { return command };
     match command.get_after_help().map(ToString::to_string) {

@@ -113,8 +113,8 @@ impl Key {
 }
 
 async fn status(connection: Connection) -> anyhow::Result<()> {
-    let connected = connection.connect().await?;
-    let status = connected.client.key_status().await?;
+    let admin = connection.connect().await?;
+    let status = admin.client.key_status().await?;
     match connection.format() {
         Format::Json => output::json(&as_json(&status))?,
         Format::Text => {
@@ -122,7 +122,7 @@ async fn status(connection: Connection) -> anyhow::Result<()> {
             output::table(&head, status.keys.iter().map(|key| row(&status, key)));
         }
     }
-    connected.finish()
+    admin.finish()
 }
 
 fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
@@ -174,38 +174,38 @@ fn as_json(status: &KeyStatus) -> serde_json::Value {
 impl Rotate {
     async fn run(self, connection: Connection) -> anyhow::Result<()> {
         let format = connection.format();
-        let connected = connection.connect().await?;
-        let before = status_after_reload(&connected.client, self.to).await?;
-        let switch = connected.client.rotate_key(self.to).await?;
-        if switch.from == switch.to && before.stale == 0 {
+        let admin = connection.connect().await?;
+        let before = status_after_reload(&admin.client, self.to).await?;
+        let rotation = admin.client.rotate_key(self.to).await?;
+        if rotation.from == rotation.to && before.stale == 0 {
             anyhow::bail!(
                 "key {} is already current and encrypts all secrets; first add a new key to every \
                  node's key file (`tessera key add`)",
-                switch.to
+                rotation.to
             );
         }
-        if format == Format::Text && switch.from != switch.to {
-            output::line(&format!("switched to key {} from key {}", switch.to, switch.from));
+        if format == Format::Text && rotation.from != rotation.to {
+            output::line(&format!("switched to key {} from key {}", rotation.to, rotation.from));
         }
-        let status = wait(&connected.client, format).await?;
+        let status = wait(&admin.client, format).await?;
         let is_loaded = |id: u64| status.nodes.iter().any(|node| node.keys.contains(&id));
         let old_keys =
-            status.keys.iter().filter(|key| !key.needed && key.id < switch.to && is_loaded(key.id));
-        let removable: Vec<u64> = old_keys.map(|key| key.id).collect();
+            status.keys.iter().filter(|key| !key.needed && key.id < rotation.to && is_loaded(key.id));
+        let removable_ids: Vec<u64> = old_keys.map(|key| key.id).collect();
         match format {
             Format::Json => {
-                output::json(&json!({ "current": switch.to, "stale": 0, "removable": removable }))?;
+                output::json(&json!({ "current": rotation.to, "stale": 0, "removable": removable_ids }))?;
             }
             Format::Text => {
-                output::line(&format!("all secrets are encrypted with key {}", switch.to));
-                for id in removable {
+                output::line(&format!("all secrets are encrypted with key {}", rotation.to));
+                for id in removable_ids {
                     output::line(&format!(
                         "key {id} is no longer needed; remove it from every node's key file"
                     ));
                 }
             }
         }
-        connected.finish()
+        admin.finish()
     }
 }
 

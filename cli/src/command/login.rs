@@ -59,7 +59,7 @@ impl Login {
         let session = match client.login(&user, password.expose()).await {
             Err(ClientError::NotAuthenticated { message }) if message.starts_with(OTP_REQUIRED_PREFIX) => {
                 anyhow::ensure!(prompt::is_interactive(), "{message}");
-                let otp = prompt::ask_secret(&format!("OTP for {user}"))?;
+                let otp = prompt::prompt_secret(&format!("OTP for {user}"))?;
                 client.login_with_otp(&user, password.expose(), otp.expose()).await?
             }
             other => other?,
@@ -83,7 +83,7 @@ fn credentials(connection: &Connection) -> anyhow::Result<(String, Secret)> {
     };
     let password = match connection.password()? {
         Some(password) => password,
-        None => prompt::ask_secret(&format!("Password for {user}"))?,
+        None => prompt::prompt_secret(&format!("Password for {user}"))?,
     };
     Ok((user, password))
 }
@@ -135,7 +135,7 @@ impl Logout {
     pub(super) async fn run(&self, connection: Connection) -> anyhow::Result<()> {
         let sessions = Connection::sessions()?;
         // If there is only one session, end it regardless of TESSERA_URL.
-        let saved = sessions.for_urls(&connection.url).or_else(|| sessions.only()).cloned();
+        let saved = sessions.for_urls(&connection.url).or_else(|| sessions.sole_session()).cloned();
         let saved = saved.ok_or_else(|| connection.not_logged_in())?;
         let path = session_file::path()
             .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;

@@ -28,7 +28,7 @@ pub(crate) enum Policy {
     )]
     Set(Set),
     /// Show a policy.
-    Show(Name),
+    Show(NameArgs),
     /// Delete policies.
     Delete(Delete),
     /// Export policies to a file.
@@ -98,7 +98,7 @@ pub(crate) struct Set {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Name {
+pub(crate) struct NameArgs {
     /// Policy name
     name: String,
 }
@@ -160,7 +160,7 @@ impl Policy {
         match self {
             Self::List(list) => list.run(client, format).await,
             Self::Set(set) => set.run(client, format).await,
-            Self::Show(Name { name }) => show(client, format, name).await,
+            Self::Show(NameArgs { name }) => show(client, format, name).await,
             Self::Delete(delete) => delete.run(client, format).await,
             Self::Export(export) => export.run(client).await,
             Self::Import(import) => import.run(client, format).await,

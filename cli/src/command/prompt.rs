@@ -37,7 +37,7 @@ pub(super) fn value_or_prompt(
 }
 
 /// Prompts for a resolver or provider field, after printing its help. Fails without a terminal.
-pub(super) fn ask_field(field: &Field, flag: &str, suggestion: &str) -> anyhow::Result<String> {
+pub(super) fn prompt_field(field: &Field, flag: &str, suggestion: &str) -> anyhow::Result<String> {
     if is_interactive() && !field.help.is_empty() {
         output::note(field.help);
     }
@@ -56,7 +56,7 @@ pub(super) const NONE: &str = "-";
 pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> anyhow::Result<Secret> {
     match file {
         Some(path) => read_secret(path),
-        None if is_interactive() => ask_secret(&format!("{}{suffix}", field.label)),
+        None if is_interactive() => prompt_secret(&format!("{}{suffix}", field.label)),
         None => Err(UsageError("the account requires a password; pass --secret-file".to_owned()).into()),
     }
 }
@@ -77,7 +77,7 @@ pub(super) fn read_text(path: impl AsRef<Path>) -> anyhow::Result<String> {
 /// Reads a secret from one line of standard input. On a terminal, prompts and hides the input.
 pub(super) fn secret_from_stdin(description: &str) -> anyhow::Result<Secret> {
     if stdin().is_terminal() {
-        return ask_secret(description);
+        return prompt_secret(description);
     }
     let mut line = String::new();
     stdin()
@@ -92,8 +92,8 @@ pub(super) fn new_secret(description: &str) -> anyhow::Result<Secret> {
         return secret_from_stdin(description);
     }
     loop {
-        let secret = ask_secret(description)?;
-        if ask_secret(&format!("{description} (repeat)"))?.expose() == secret.expose() {
+        let secret = prompt_secret(description)?;
+        if prompt_secret(&format!("{description} (repeat)"))?.expose() == secret.expose() {
             return Ok(secret);
         }
         output::note("The entries do not match. Try again.");
@@ -123,7 +123,7 @@ impl Confirmation {
     }
 
     /// Returns true if `--yes` was passed.
-    pub(super) const fn is_given(self) -> bool {
+    pub(super) const fn is_confirmed(self) -> bool {
         self.yes
     }
 
@@ -157,7 +157,7 @@ pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
 ///
 /// # Errors
 /// Returns [`Interrupted`] on Ctrl-C, or another error if reading fails.
-pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
+pub(super) fn prompt_secret(question: &str) -> anyhow::Result<Secret> {
     let original_mode = tcgetattr(stdin()).context("cannot disable terminal echo")?;
     let code = |index| original_mode.special_codes[index];
     let interrupt_chars = [code(SpecialCodeIndex::VINTR), code(SpecialCodeIndex::VQUIT)];

@@ -15,12 +15,12 @@ pub(crate) enum Provider {
     /// List providers.
     List(List),
     /// Show a provider's settings, with passwords masked.
-    Show(Name),
+    Show(NameArgs),
     /// Create or update a provider and test it; prompts for missing settings.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
     /// Set the provider to use when no policy selects one.
-    SetDefault(Name),
+    SetDefault(NameArgs),
     /// Remove a provider that no policy uses.
     Remove(Remove),
     /// Test a provider's connection and credentials, or send a test message.
@@ -60,7 +60,7 @@ pub(crate) struct List {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Name {
+pub(crate) struct NameArgs {
     /// Provider name
     name: String,
     /// Provider type; required if several providers share the name
@@ -71,7 +71,7 @@ pub(crate) struct Name {
 #[derive(Args, Debug)]
 pub(crate) struct Remove {
     #[command(flatten)]
-    name: Name,
+    name: NameArgs,
     #[command(flatten)]
     confirmation: Confirmation,
 }
@@ -79,7 +79,7 @@ pub(crate) struct Remove {
 #[derive(Args, Debug)]
 pub(crate) struct Test {
     #[command(flatten)]
-    name: Name,
+    name: NameArgs,
     /// Send a test message to this phone number or address
     #[arg(long, value_name = "NUMBER|ADDRESS")]
     to: Option<String>,
@@ -93,14 +93,14 @@ impl Provider {
             Self::Add(add) => add.run(client, format).await,
             Self::SetDefault(name) => {
                 let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
-                into_error(client.set_default_provider(kind, &name).await?)?;
+                into_result(client.set_default_provider(kind, &name).await?)?;
                 let text = format!("{name} is the default {} provider", kind.name());
                 output::result(format, &text, &json!({ "name": name, "type": kind.name(), "default": true }))
             }
             Self::Remove(Remove { name, confirmation }) => {
                 let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
                 confirmation.confirm(&format!("Remove provider {name} and its stored password?"))?;
-                into_error(client.delete_provider(kind, &name).await?)?;
+                into_result(client.delete_provider(kind, &name).await?)?;
                 output::result(format, &format!("provider {name} removed"), &json!({ "removed": true }))
             }
             Self::Test(Test { name, to }) => {
@@ -112,7 +112,7 @@ impl Provider {
 }
 
 /// Converts a failure message from the server into an error.
-fn into_error(outcome: Result<(), String>) -> anyhow::Result<()> {
+fn into_result(outcome: Result<(), String>) -> anyhow::Result<()> {
     outcome.map_err(anyhow::Error::msg)
 }
 
@@ -147,7 +147,7 @@ async fn fetch_all(
     Ok(found)
 }
 
-impl Name {
+impl NameArgs {
     async fn find(&self, client: &Client) -> anyhow::Result<(ProviderType, ProviderEntry)> {
         let mut found = fetch_all(client, self.sends.map(Into::into)).await?;
         found.retain(|(_, provider)| provider.name == self.name);

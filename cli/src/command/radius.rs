@@ -131,11 +131,11 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
 }
 
 /// Warns about conditions under which a real client would get no reply, even if the test succeeds.
-fn print_warnings(all: &RadiusClients) {
-    if all.listening.is_empty() {
+fn print_warnings(clients: &RadiusClients) {
+    if clients.listening.is_empty() {
         output::note("RADIUS is not enabled on this node; set radius.listen in its configuration");
     }
-    for packet in &all.dropped {
+    for packet in &clients.dropped {
         output::note(&format!(
             "this node recently dropped a packet from {}: {}",
             packet.address, packet.reason

@@ -114,10 +114,10 @@ struct TokenCount {
 /// Counts a realm's visible tokens. Each token is checked, because the server ignores the realm filter if the
 /// administrator may not see that realm.
 async fn count_tokens(client: &Client, name: &str) -> Result<TokenCount, ClientError> {
-    const SAMPLE: u64 = 100;
+    const SAMPLE_SIZE: u64 = 100;
     let is_in_realm = |token: &TokenRow| token.realms.iter().any(|realm| has_name(realm, name));
     let request = ShowRequest { realm: Some(name.to_owned()), ..ShowRequest::default() };
-    let sample = ShowRequest { page: Some(1), page_size: Some(SAMPLE), ..request.clone() };
+    let sample = ShowRequest { page: Some(1), page_size: Some(SAMPLE_SIZE), ..request.clone() };
     let sample = client.show_tokens(&sample).await?;
     if sample.rows.iter().all(is_in_realm) {
         return Ok(TokenCount { number: sample.tokens, all: true });

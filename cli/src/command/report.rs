@@ -80,10 +80,10 @@ fn day(text: &str) -> Result<String, String> {
 }
 
 /// The method, path, filters and optional parameters of an API call.
-type Call = (Method, &'static str, Filters, Vec<(&'static str, Option<String>)>);
+type ReportRequest = (Method, &'static str, Filters, Vec<(&'static str, Option<String>)>);
 
 impl Report {
-    fn call(self) -> Call {
+    fn call(self) -> ReportRequest {
         match self {
             Self::List(List { filters, since }) => (Method::Get, "show", filters, vec![("date", since)]),
             Self::Maximum(filters) => (Method::Get, "maximum", filters, Vec::new()),
@@ -108,14 +108,14 @@ impl Report {
         params.extend([("realms", list(filters.realms)), ("status", list(filters.statuses))]);
         let params: Vec<(&str, &str)> =
             params.iter().filter_map(|(name, text)| Some((*name, text.as_deref()?))).collect();
-        let connected = connection.connect().await?;
-        let reply = connected.client.call(method, &format!("/reporting/{path}"), &params).await?;
+        let admin = connection.connect().await?;
+        let reply = admin.client.call(method, &format!("/reporting/{path}"), &params).await?;
         let value = reply.pointer("/result/value").cloned().unwrap_or_default();
         match connection.format() {
             Format::Json => output::json(&json!(value))?,
             Format::Text => print(path, &value),
         }
-        connected.finish()
+        admin.finish()
     }
 }
 

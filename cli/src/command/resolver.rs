@@ -16,12 +16,12 @@ pub(crate) enum Resolver {
     /// List resolvers.
     List,
     /// Show a resolver's parameters.
-    Show(Name),
+    Show(NameArgs),
     /// Create or update a resolver and test it; prompts for missing settings.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
     /// Test a resolver's connection to its directory, database or file.
-    Test(Name),
+    Test(NameArgs),
     /// Create or update a resolver for a passwd-format file.
     #[command(
         name = "add-passwd",
@@ -34,17 +34,17 @@ pub(crate) enum Resolver {
 }
 
 /// Extracts the name from a specification such as `useridresolver.SQLIdResolver.IdResolver.staff`.
-pub(super) fn resolver_name(specification: &str) -> &str {
-    specification.rsplit('.').next().unwrap_or(specification)
+pub(super) fn resolver_name(spec: &str) -> &str {
+    spec.rsplit('.').next().unwrap_or(spec)
 }
 
 /// Formats resolvers as names on a terminal, and as full specifications for scripts.
-pub(super) fn format_resolvers(specifications: &[String]) -> String {
-    let display = |specification: &String| match output::terminal_width() {
-        Some(_) => resolver_name(specification).to_owned(),
-        None => specification.clone(),
+pub(super) fn format_resolvers(specs: &[String]) -> String {
+    let display = |spec: &String| match output::terminal_width() {
+        Some(_) => resolver_name(spec).to_owned(),
+        None => spec.clone(),
     };
-    specifications.iter().map(display).collect::<Vec<_>>().join(", ")
+    specs.iter().map(display).collect::<Vec<_>>().join(", ")
 }
 
 /// Checks that the resolver exists, so that a typo is not mistaken for an empty resolver. Skipped for administrators
@@ -61,7 +61,7 @@ pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Name {
+pub(crate) struct NameArgs {
     /// Resolver name
     name: String,
 }
@@ -86,9 +86,9 @@ impl Resolver {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::List => list(client, format).await,
-            Self::Show(Name { name }) => show(client, format, &name).await,
+            Self::Show(NameArgs { name }) => show(client, format, &name).await,
             Self::Add(add) => add.run(client, format).await,
-            Self::Test(Name { name }) => test(client, format, &name).await,
+            Self::Test(NameArgs { name }) => test(client, format, &name).await,
             Self::AddPasswd(AddPasswd { name, file }) => {
                 client.set_passwd_resolver(&name, &file).await?;
                 output::result(format, &format!("resolver {name} set"), &json!({ "name": name }))
@@ -109,10 +109,10 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
     let (check, cause) = client.test_resolver_with_cause(name).await?;
     match check {
         ResolverCheck::Works { users, more, note } => {
-            let more_than = if more { "more than " } else { "" };
+            let qualifier = if more { "more than " } else { "" };
             let caveat = if note.is_empty() { String::new() } else { format!(", but {note}") };
             let noun = if users == 1 { "user" } else { "users" };
-            let text = format!("resolver {name} works: {more_than}{users} {noun}{caveat}");
+            let text = format!("resolver {name} works: {qualifier}{users} {noun}{caveat}");
             let all = json!({ "name": name, "users": users, "more": more, "note": note });
             output::result(format, &text, &all)
         }

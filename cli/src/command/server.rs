@@ -216,7 +216,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     listeners.spawn(async move {
         tessera_api::serve_with_proxies(&proxies, shutdown_grace, listener, https, router, phase_rx).await;
     });
-    let leaving = async {
+    let drain_on_leave = async {
         node.wait_until_leaving().await;
         phase.send_replace(ServerState::Draining);
         std::future::pending().await
@@ -225,7 +225,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         reason = signals.wait(stop_with_parent, &node) => reason,
         // Exit, or the node would keep running with a closed port and never be restarted.
         Some(Err(panic)) = listeners.join_next() => StopReason::Failed(anyhow::Error::new(panic).context(LISTENER_FAILED)),
-        never = leaving => never,
+        never = drain_on_leave => never,
     };
     tracing::info!(reason = %reason.name(), "node is stopping");
     node.announce_shutdown();
@@ -276,11 +276,11 @@ async fn reload_certificates(https: Tls, node: Node) {
         if let Ok(material) = tls::load_server(&files.certificate, &files.private_key)
             && current_pem.as_ref() != Some(&material.certificate_pem)
         {
-            let renewed = https.renew(pem(&material));
-            if renewed.is_ok() {
+            let result = https.renew(pem(&material));
+            if result.is_ok() {
                 node.certificates().set_https(material.expires_at);
             }
-            match renewed {
+            match result {
                 Ok(()) if current_pem.is_some() => {
                     tracing::info!(
                         certificate.days = material.days_left,
@@ -371,9 +371,9 @@ impl Signals {
     }
 
     async fn wait(&mut self, stop_with_parent: bool, node: &Node) -> StopReason {
-        let orphaned = async {
+        let parent_exit = async {
             if stop_with_parent {
-                end_of_input().await;
+                wait_for_stdin_eof().await;
             } else {
                 std::future::pending::<()>().await;
             }
@@ -381,7 +381,7 @@ impl Signals {
         tokio::select! {
             _ = self.terminate.recv() => StopReason::Terminated,
             _ = self.interrupt.recv() => StopReason::Immediate("SIGINT"),
-            () = orphaned => StopReason::Immediate("parent process exited"),
+            () = parent_exit => StopReason::Immediate("parent process exited"),
             fatal = node.failure() => match fatal {
                 Fatal::Removed => StopReason::Immediate("removed from the cluster"),
                 other @ (Fatal::WrongKeys
@@ -394,7 +394,7 @@ impl Signals {
 }
 
 /// Waits for the end of standard input, in a separate thread because a runtime cannot stop a blocking read.
-async fn end_of_input() {
+async fn wait_for_stdin_eof() {
     let (eof_tx, eof_rx) = oneshot::channel();
     let reader = std::thread::Builder::new().name("tessera-stdin".to_owned()).spawn(move || {
         let mut buffer = [0; 64];

@@ -35,16 +35,16 @@ pub(super) struct SavedSession {
 impl SavedSession {
     /// Whether the login used one of these servers.
     fn matches_login_url(&self, urls: &[String]) -> bool {
-        overlap(&self.urls, urls)
+        urls_overlap(&self.urls, urls)
     }
 
     /// Whether the session is valid on one of these servers.
-    fn is_valid_at(&self, urls: &[String]) -> bool {
-        self.matches_login_url(urls) || overlap(&self.nodes, urls)
+    fn is_valid_for(&self, urls: &[String]) -> bool {
+        self.matches_login_url(urls) || urls_overlap(&self.nodes, urls)
     }
 }
 
-fn overlap(urls: &[String], others: &[String]) -> bool {
+fn urls_overlap(urls: &[String], others: &[String]) -> bool {
     let normalize = |url: &String| url.trim().trim_end_matches('/').to_ascii_lowercase();
     let urls: Vec<String> = urls.iter().map(normalize).collect();
     others.iter().any(|url| urls.contains(&normalize(url)))
@@ -64,7 +64,7 @@ pub(super) struct Sessions {
 impl Sessions {
     /// Returns the session that is valid on one of `urls`, or the default session if `urls` is empty.
     pub(super) fn for_urls(&self, urls: &[String]) -> Option<&SavedSession> {
-        self.by_login_url(urls).or_else(|| self.all().find(|saved| saved.is_valid_at(urls)))
+        self.by_login_url(urls).or_else(|| self.all().find(|saved| saved.is_valid_for(urls)))
     }
 
     /// Like [`Self::for_urls`], but matches only the URLs given at login, not those that the cluster reported.
@@ -86,7 +86,7 @@ impl Sessions {
     }
 
     /// Returns the session if there is exactly one.
-    pub(super) fn only(&self) -> Option<&SavedSession> {
+    pub(super) fn sole_session(&self) -> Option<&SavedSession> {
         let mut all = self.all();
         all.next().filter(|_| all.next().is_none())
     }
@@ -94,7 +94,7 @@ impl Sessions {
     /// Adds a new session, replacing any existing session for the same cluster.
     fn add(&mut self, new: SavedSession) {
         self.others.extend(self.current.take());
-        self.others.retain(|saved| !new.is_valid_at(&saved.urls) && !saved.is_valid_at(&new.urls));
+        self.others.retain(|saved| !new.is_valid_for(&saved.urls) && !saved.is_valid_for(&new.urls));
         self.current = Some(new);
     }
 
@@ -180,11 +180,11 @@ pub(super) fn forget(path: &Path, urls: &[String]) -> anyhow::Result<()> {
 fn change(path: &Path, change: impl FnOnce(&mut Sessions) -> bool) -> anyhow::Result<bool> {
     let _lock = lock(path)?;
     let mut sessions = load(path)?;
-    let is_changed = change(&mut sessions);
-    if is_changed {
+    let has_changed = change(&mut sessions);
+    if has_changed {
         store(path, &sessions)?;
     }
-    Ok(is_changed)
+    Ok(has_changed)
 }
 
 fn store(path: &Path, sessions: &Sessions) -> anyhow::Result<()> {
@@ -289,9 +289,10 @@ mod tests {
             assert_eq!(token(&path, at).as_deref(), expected, "{at}");
         }
         // The node URLs that a cluster reports are untrusted.
-        let malicious =
+        let rogue_session =
             SavedSession { nodes: urls("https://live1 https://new"), ..saved("https://evil", "evil") };
-        let sessions = Sessions { current: Some(malicious), others: vec![saved("https://live1", "live")] };
+        let sessions =
+            Sessions { current: Some(rogue_session), others: vec![saved("https://live1", "live")] };
         assert_eq!(sessions.for_urls(&urls("https://live1")).unwrap().urls, urls("https://live1"));
         assert!(
             sessions.for_urls(&urls("https://new")).is_some()

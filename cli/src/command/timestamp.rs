@@ -8,7 +8,7 @@ use crate::exit::UsageError;
 use crate::output;
 
 /// The accepted formats, for error messages.
-const FORMATS: &str = "a time such as 2026-12-31, '2026-12-31 23:59', today or yesterday";
+const FORMAT_HINT: &str = "a time such as 2026-12-31, '2026-12-31 23:59', today or yesterday";
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
@@ -27,7 +27,7 @@ impl Timestamp {
     /// The formats are `2026-11-21 20:33:12`, `2026-11-21T20:33:12.620+00:00`, `Sat, 21 Nov 2026 20:33:12
     /// GMT` and `21/11/26 20:33`.
     pub(super) fn parse(text: &str) -> Result<Self, UsageError> {
-        Self::read(text, now()).ok_or_else(|| UsageError(format!("'{text}' is not {FORMATS}")))
+        Self::read(text, now()).ok_or_else(|| UsageError(format!("'{text}' is not {FORMAT_HINT}")))
     }
 
     fn read(text: &str, now: UnixMillis) -> Option<Self> {
@@ -79,8 +79,12 @@ impl Timestamp {
 
     /// Returns the Unix timestamp, defaulting to 23:59 if only a date was given.
     pub(super) fn last_minute(&self) -> u64 {
-        const TO_LAST_MINUTE: u64 = 86_400 - 60;
-        if self.iso == self.day() { self.seconds().saturating_add(TO_LAST_MINUTE) } else { self.seconds() }
+        const LAST_MINUTE_OFFSET: u64 = 86_400 - 60;
+        if self.iso == self.day() {
+            self.seconds().saturating_add(LAST_MINUTE_OFFSET)
+        } else {
+            self.seconds()
+        }
     }
 
     /// Returns a pattern that matches audit log timestamps within this day, minute or second.

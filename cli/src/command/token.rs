@@ -71,7 +71,7 @@ pub(crate) enum Token {
     Unassign(Selection),
     /// Show a token's next OTPs without consuming them; must be enabled on the servers and by a policy.
     #[command(after_help = "Example:\n  tessera token otp DOTP0001 --count 31")]
-    Otp(next_otps::Otp),
+    Otp(next_otps::NextOtpsArgs),
     /// Disable a lost token and replace it with a temporary password, email or SMS token.
     #[command(
         after_help = "Examples:\n  tessera token lost OATH0001\n  tessera token lost OATH0001 --by sms"
@@ -194,9 +194,9 @@ impl Token {
         if let Self::Check(check) = self {
             return check.run(&connection.anonymous()?, format).await;
         }
-        let connected = connection.connect().await?;
-        self.run_as_administrator(&connected.client, format).await?;
-        connected.finish()
+        let admin = connection.connect().await?;
+        self.run_as_administrator(&admin.client, format).await?;
+        admin.finish()
     }
 
     async fn run_as_administrator(self, client: &Client, format: Format) -> anyhow::Result<()> {

@@ -22,7 +22,7 @@ use crate::output::{self, Format};
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Maximum number of removed users to list by name.
-const REMOVED_LISTED_MAX: usize = 10;
+const LISTED_REMOVALS_MAX: usize = 10;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum User {
@@ -99,7 +99,7 @@ impl Import {
             std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
         anyhow::ensure!(
             self.dry_run
-                || self.confirmation.is_given()
+                || self.confirmation.is_confirmed()
                 || content.iter().any(|byte| byte.is_ascii_graphic()),
             "{} is empty, so all users of {} would be removed; pass --yes to confirm",
             self.file.display(),
@@ -173,7 +173,7 @@ fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
 
 /// Lists the logins of the first few removed users, followed by a count of the rest.
 fn format_removed_users(changes: &ImportedUsers) -> String {
-    let mut names: Vec<String> = changes.deleted.values().take(REMOVED_LISTED_MAX).cloned().collect();
+    let mut names: Vec<String> = changes.deleted.values().take(LISTED_REMOVALS_MAX).cloned().collect();
     let more = changes.deleted.len().saturating_sub(names.len());
     if more > 0 {
         names.push(format!("{more} more"));
@@ -269,7 +269,7 @@ async fn can_view_all_tokens(client: &Client) -> bool {
 }
 
 /// Prints a hint on a terminal if no user has this login. Skips patterns and logins that include a realm.
-pub(super) async fn note_if_unknown(client: &Client, login: &str, realm: Option<String>) {
+pub(super) async fn warn_if_unknown(client: &Client, login: &str, realm: Option<String>) {
     let login = login.trim();
     if !output::stderr_is_terminal() || login.is_empty() || login.contains(['*', '@', '\\', '/', '\'', '"']) {
         return;

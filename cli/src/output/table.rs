@@ -5,7 +5,7 @@ use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 /// Spaces between two columns.
 const GAP: usize = 2;
 /// Cells up to this width are wrapped only as a last resort.
-const UNWRAPPED_MAX: usize = 16;
+const NOWRAP_WIDTH_MAX: usize = 16;
 /// Indentation of long text that is printed underneath its row.
 const INDENT: usize = 4;
 
@@ -29,16 +29,16 @@ impl Table {
 
     /// Renders the table for a terminal of `max_width` columns, wrapping cells and omitting empty columns.
     pub(super) fn fit_to_width(mut self, max_width: usize) -> Vec<String> {
-        self.drop_empty();
+        self.drop_empty_columns();
         self.wrap_rows(max_width).concat()
     }
 
     /// Like [`Self::fit_to_width`], but prints the last cell underneath each row if that avoids splitting words.
     pub(super) fn fit_with_text_below(mut self, max_width: usize) -> Vec<String> {
-        let has_texts = self.rows.iter().skip(1).any(|row| row.last().is_some_and(|text| !text.is_empty()));
-        self.drop_empty();
+        let has_text = self.rows.iter().skip(1).any(|row| row.last().is_some_and(|text| !text.is_empty()));
+        self.drop_empty_columns();
         // An empty text column was dropped above, so there is nothing to move.
-        if !has_texts || min_width(&self.column_widths(), GAP) <= max_width {
+        if !has_text || min_width(&self.column_widths(), GAP) <= max_width {
             return self.wrap_rows(max_width).concat();
         }
         let texts: Vec<Option<String>> = self.rows.iter_mut().map(Vec::pop).collect();
@@ -48,12 +48,10 @@ impl Table {
             .skip(1)
             .map(|text| wrap(text.as_deref().unwrap_or_default(), max_width.saturating_sub(INDENT)));
         let below = std::iter::once(Vec::new()).chain(below);
-        let indented = |line: &String| format!("{:INDENT$}{line}", "");
+        let indent = |line: &String| format!("{:INDENT$}{line}", "");
         let rows = self.wrap_rows(max_width).into_iter().zip(below);
         rows.flat_map(|(row, text)| {
-            row.into_iter()
-                .chain(text.iter().filter(|line| !line.is_empty()).map(indented))
-                .collect::<Vec<_>>()
+            row.into_iter().chain(text.iter().filter(|line| !line.is_empty()).map(indent)).collect::<Vec<_>>()
         })
         .collect()
     }
@@ -69,7 +67,7 @@ impl Table {
     }
 
     /// Drops columns whose cells are all empty, unless the table has no rows.
-    fn drop_empty(&mut self) {
+    fn drop_empty_columns(&mut self) {
         if self.rows.len() < 2 {
             return;
         }
@@ -108,7 +106,7 @@ impl ColumnWidth {
                 column_width.minimum.max(cell.split(' ').map(str::width).max().unwrap_or_default());
         }
         // Short values such as times and names stay on one line.
-        column_width.minimum = column_width.minimum.max(column_width.natural.min(UNWRAPPED_MAX));
+        column_width.minimum = column_width.minimum.max(column_width.natural.min(NOWRAP_WIDTH_MAX));
         column_width
     }
 }

@@ -70,8 +70,8 @@ fn a_live_backup_restores_into_a_new_cluster() {
     assert!(!bytes.windows(4).any(|window| window == b"HOTP"), "serials are readable in the file");
 
     let restore = |config: &str, extra_args: &[&str]| -> Vec<String> {
-        let fixed = ["backup", "restore", &file, "--backup-key", &key, "--config", config];
-        fixed.iter().chain(extra_args).map(|text| (*text).to_owned()).collect()
+        let base_args = ["backup", "restore", &file, "--backup-key", &key, "--config", config];
+        base_args.iter().chain(extra_args).map(|text| (*text).to_owned()).collect()
     };
     let same_cluster_args = restore(&source.path("node-1/node.toml"), &[]);
     let message = source.run_failing(&as_arguments(&same_cluster_args));

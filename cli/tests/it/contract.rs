@@ -46,8 +46,8 @@ fn replies_match_the_openapi_schema() {
     let seed = std::env::var("TESSERA_CONTRACT_SEED").unwrap_or_else(|_| SEED.to_owned());
     let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
     // Skip the `coverage` phase, which sends an unbounded number of requests and takes minutes.
-    let fixed = vec!["--phases", "fuzzing", "--max-examples", EXAMPLES];
-    let limit_args = seconds.as_deref().map_or(fixed, |seconds| vec!["--max-time", seconds]);
+    let default_args = vec!["--phases", "fuzzing", "--max-examples", EXAMPLES];
+    let limit_args = seconds.as_deref().map_or(default_args, |seconds| vec!["--max-time", seconds]);
     let output = Command::new("schemathesis")
         .current_dir(directory.path())
         // Make Python's set iteration order deterministic.

@@ -12,7 +12,7 @@ use serde_json::Value;
 use tessera_test_ports::free_ports;
 
 use crate::dev_cluster::wait_until;
-use crate::support::{TIMEOUT, WAIT_LIMIT, stderr, stdout, tessera};
+use crate::support::{TIMEOUT, WAIT_TIMEOUT, stderr, stdout, tessera};
 use crate::tools::require;
 
 pub(crate) const PASSWORD: &str = "geheim geheim";
@@ -204,7 +204,7 @@ fn a_ready_cluster_stops_cleanly() {
         let dev = Dev::start(temp.path(), &["--no-demo", "--http-port", &http, "--cluster-port", &cluster]);
         let started = Instant::now();
         while !is_ready(&http) {
-            assert!(started.elapsed() < WAIT_LIMIT, "timed out waiting for readiness");
+            assert!(started.elapsed() < WAIT_TIMEOUT, "timed out waiting for readiness");
             std::thread::park_timeout(Duration::from_millis(1));
         }
         dev.stop();

@@ -12,7 +12,7 @@ use tessera_test_ports::free_ports;
 
 pub(crate) use crate::dev::PASSWORD;
 use crate::dev::{Dev, cluster_file, run, signal};
-use crate::support::{WAIT_LIMIT, stderr, stdout};
+use crate::support::{WAIT_TIMEOUT, stderr, stdout};
 
 pub(crate) const PIN: &str = "1234";
 /// The seed of the test vectors in RFC 4226, 6238 and 6287: `12345678901234567890`.
@@ -106,7 +106,7 @@ impl DevCluster {
 
     /// Returns a logged-in client for all nodes.
     pub(crate) async fn client(&self) -> Client {
-        let client = Client::builder().urls(self.urls.iter().cloned()).timeout(WAIT_LIMIT).build().unwrap();
+        let client = Client::builder().urls(self.urls.iter().cloned()).timeout(WAIT_TIMEOUT).build().unwrap();
         client.login("admin", PASSWORD).await.unwrap();
         client
     }
@@ -136,7 +136,7 @@ pub(crate) async fn enroll(client: &Client, count: usize) {
         // Enrolling the same token again is harmless.
         while let Err(error) = client.init_token(&request).await {
             assert!(
-                error.outcome_is_unknown() && started.elapsed() < WAIT_LIMIT,
+                error.outcome_is_unknown() && started.elapsed() < WAIT_TIMEOUT,
                 "{}: {error}",
                 serial(number)
             );
@@ -168,7 +168,7 @@ pub(crate) async fn for_each_token<F>(
 }
 
 /// Number of logins that received no response.
-pub(crate) static UNANSWERED: AtomicUsize = AtomicUsize::new(0);
+pub(crate) static UNANSWERED_LOGINS: AtomicUsize = AtomicUsize::new(0);
 
 /// Returns true if the OTP for `counter` is accepted. If a leader change leaves the outcome unknown, as
 /// happens on a busy machine, the result is inferred from the token's counter.
@@ -179,8 +179,8 @@ pub(crate) async fn try_login(client: &Client, number: usize, counter: usize) ->
         match client.check_s(&CheckRequest::serial(serial(number), pass.as_str())).await {
             Ok(Verdict::Accepted { .. }) => return true,
             Ok(Verdict::Rejected { .. }) => return false,
-            Err(error) if error.outcome_is_unknown() && started.elapsed() < WAIT_LIMIT => {
-                UNANSWERED.fetch_add(1, Ordering::Relaxed);
+            Err(error) if error.outcome_is_unknown() && started.elapsed() < WAIT_TIMEOUT => {
+                UNANSWERED_LOGINS.fetch_add(1, Ordering::Relaxed);
                 if next_counter(client, number).await == Some(counter + 1) {
                     return true;
                 }
@@ -198,9 +198,9 @@ async fn next_counter(client: &Client, number: usize) -> Option<usize> {
 
 #[track_caller]
 pub(crate) fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + WAIT_LIMIT;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     while !condition() {
-        assert!(Instant::now() < deadline, "timed out after {WAIT_LIMIT:?}: {description}");
+        assert!(Instant::now() < deadline, "timed out after {WAIT_TIMEOUT:?}: {description}");
         std::thread::park_timeout(Duration::from_millis(200));
     }
 }

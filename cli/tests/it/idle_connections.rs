@@ -7,7 +7,7 @@ use std::time::Instant;
 use tessera_test_ports::free_ports;
 
 use crate::dev::{Dev, PASSWORD, command, is_ready, json};
-use crate::support::WAIT_LIMIT;
+use crate::support::WAIT_TIMEOUT;
 
 /// Lowers the open file limit for the node, which needs a few hundred descriptors itself.
 const ULIMIT_WRAPPER: &str = "ulimit -n 600; exec \"$0\" \"$@\"";
@@ -38,7 +38,7 @@ fn idle_connections_neither_crash_a_node_nor_block_clients() {
     assert!(idle.len() > 600, "{} connections", idle.len());
     let started = Instant::now();
     while !is_ready(&http) {
-        assert!(started.elapsed() < WAIT_LIMIT, "timed out waiting for a response");
+        assert!(started.elapsed() < WAIT_TIMEOUT, "timed out waiting for a response");
     }
     let url = format!("http://127.0.0.1:{http}");
     json(&["cluster", "snapshot", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], &home);

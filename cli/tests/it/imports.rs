@@ -8,15 +8,15 @@ use crate::dev_cluster::DevCluster;
 use crate::operator::Operator;
 
 /// The seed from RFC 4226 appendix D, in hexadecimal and in base32.
-const HEX: &str = "3132333435363738393031323334353637383930";
-const BASE32: &str = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
+const HEX_SEED: &str = "3132333435363738393031323334353637383930";
+const BASE32_SEED: &str = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
 
-struct Files<'a> {
+struct ImportFixture<'a> {
     operator: Operator<'a>,
     temp: &'a Path,
 }
 
-impl Files<'_> {
+impl ImportFixture<'_> {
     fn write(&self, name: &str, content: impl AsRef<[u8]>) -> PathBuf {
         let path = self.temp.join(name);
         std::fs::write(&path, content).unwrap();
@@ -36,7 +36,7 @@ fn imports_can_be_previewed() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = temp.path().join("person");
-    let files = Files { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
+    let files = ImportFixture { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
     files.operator.log_in();
     user_import_previews_removals(&files);
     token_import_assigns_owners(&files);
@@ -49,31 +49,31 @@ fn an_import_that_removes_users_asks_for_confirmation() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = temp.path().join("person");
-    let files = Files { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
+    let files = ImportFixture { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
     files.operator.log_in();
     let staff = ["--resolver", "staff"];
     let all = files.write("all.csv", "username,userid\nanna,0001\nbob,0002\n");
     assert!(files.import(&all, "user", &staff).0.starts_with("2 users created"));
-    let fewer = files.write("fewer.csv", "username,userid\nanna,0001\n");
+    let shorter_csv = files.write("fewer.csv", "username,userid\nanna,0001\n");
     let (code, output) = files
         .operator
-        .run_on_terminal(&[&["user", "import", fewer.to_str().unwrap()], &staff[..]].concat(), "n");
+        .run_on_terminal(&[&["user", "import", shorter_csv.to_str().unwrap()], &staff[..]].concat(), "n");
     assert!(code == Some(1) && output.contains("This removes bob. Continue? [y/N]"), "{output}");
     assert!(files.import(&all, "user", &staff).0.ends_with("2 unchanged"), "nothing was changed");
 }
 
-fn user_import_previews_removals(files: &Files<'_>) {
+fn user_import_previews_removals(files: &ImportFixture<'_>) {
     let staff = ["--resolver", "staff"];
     let all = files.write("all.csv", "Benutzer;Personalnummer;Nachname\nanna;0001;Müller\nbob;0002;Brown\n");
     let (output, _) = files.import(&all, "user", &[&staff[..], &["--dry-run"]].concat());
     assert_eq!(output, "without --dry-run: 2 users created, 0 changed, 0 removed, 0 unchanged");
     assert!(files.import(&all, "user", &staff).0.starts_with("2 users created"));
     // Windows ANSI, where `ü` is one byte.
-    let ansi = files.write("ansi.csv", b"username,userid,surname\nanna,0001,M\xfcller\n");
-    let (_, problem) = files.import(&ansi, "user", &staff);
+    let ansi_csv = files.write("ansi.csv", b"username,userid,surname\nanna,0001,M\xfcller\n");
+    let (_, problem) = files.import(&ansi_csv, "user", &staff);
     assert!(problem.contains("line 2 is not valid UTF-8") && problem.contains("windows-1252"), "{problem}");
     let with_encoding = [&staff[..], &["--encoding", "windows-1252"]].concat();
-    let command = [&["user", "import", ansi.to_str().unwrap()], &with_encoding[..]].concat();
+    let command = [&["user", "import", ansi_csv.to_str().unwrap()], &with_encoding[..]].concat();
     let text = files.operator.run_ok(&[&command[..], &["--dry-run", "--json"]].concat());
     let preview: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(
@@ -87,31 +87,31 @@ fn user_import_previews_removals(files: &Files<'_>) {
 }
 
 /// Imports a Microsoft Entra file. Its user names include a domain, but the local logins do not.
-fn token_import_assigns_owners(files: &Files<'_>) {
+fn token_import_assigns_owners(files: &ImportFixture<'_>) {
     files.operator.run_ok(&["realm", "set", "office", "--resolver", "staff"]);
     let text = format!(
         "upn,serial number,secret key,time interval,manufacturer,model\n\
-         anna@example.com,1000001,{BASE32},30,Example,T1\nbob@example.com,1000002,{BASE32},60,Example,T1\n"
+         anna@example.com,1000001,{BASE32_SEED},30,Example,T1\nbob@example.com,1000002,{BASE32_SEED},60,Example,T1\n"
     );
-    let entra = files.write("entra.csv", text);
+    let entra_csv = files.write("entra.csv", text);
     let options = ["--format", "oathcsv", "--realm", "office"];
-    let (output, _) = files.import(&entra, "token", &options);
+    let (output, _) = files.import(&entra_csv, "token", &options);
     assert!(output.starts_with("0 created, 0 replaced, 0 unchanged, 2 failed"), "{output}");
     let options = [&options[..], &["--owners", "without-domain"]].concat();
-    let dry_run = [&["token", "import", entra.to_str().unwrap()], &options[..], &["--dry-run"]].concat();
+    let dry_run = [&["token", "import", entra_csv.to_str().unwrap()], &options[..], &["--dry-run"]].concat();
     let output = files.operator.run_ok(&dry_run);
     assert!(output.contains("6 digits, sha1, 60 s  bob"), "{output}");
-    assert!(!output.contains(BASE32) && !output.contains(HEX), "{output}");
+    assert!(!output.contains(BASE32_SEED) && !output.contains(HEX_SEED), "{output}");
     assert!(
         output.ends_with("would be: 2 created, 0 replaced, 0 unchanged, 0 failed, 0 skipped\n"),
         "{output}"
     );
     assert_eq!(files.operator.serials(&[]), Vec::<String>::new());
-    assert!(files.import(&entra, "token", &options).0.starts_with("2 created"));
+    assert!(files.import(&entra_csv, "token", &options).0.starts_with("2 created"));
     assert_eq!(files.operator.serials(&["--owner", "bob"]), ["1000002"]);
 }
 
-fn policy_import_previews_changes(files: &Files<'_>) {
+fn policy_import_previews_changes(files: &ImportFixture<'_>) {
     let policy = |name: &str, action: &str| {
         format!("[{name}]\nscope = authentication\nrealm = office\naction = {action}\nactive = True\n\n")
     };

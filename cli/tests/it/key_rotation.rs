@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use tessera_client::Client;
 use tokio::task::JoinSet;
 
-use crate::dev_cluster::{DevCluster, UNANSWERED, enroll, otp, serial, try_login, wait_until};
+use crate::dev_cluster::{DevCluster, UNANSWERED_LOGINS, enroll, otp, serial, try_login, wait_until};
 
 const TOKENS: usize = 300;
 /// Number of tokens left unused until after the rotation.
@@ -76,11 +76,11 @@ fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
     let client = runtime.block_on(env.client());
     runtime.block_on(enroll(&client, 50));
     env.run_ok(&["key", "add", &env.path("cluster.key")]);
-    let newest_held_by = |count: usize| {
+    let new_key_loaded_on = |count: usize| {
         let status = runtime.block_on(client.key_status()).unwrap();
         status.nodes.iter().filter(|node| node.keys.contains(&2)).count() == count
     };
-    wait_until("all nodes have read the new key", || newest_held_by(3));
+    wait_until("all nodes have read the new key", || new_key_loaded_on(3));
     let leader = env.json(&["cluster", "status"])["nodes"]
         .as_array()
         .unwrap()
@@ -88,8 +88,8 @@ fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
         .find(|node| node["role"] == "leader")
         .and_then(|node| node["id"].as_u64())
         .unwrap();
-    let switch = runtime.block_on(client.rotate_key(Some(2))).unwrap();
-    assert_eq!((switch.from, switch.to), (1, 2));
+    let rotation = runtime.block_on(client.rotate_key(Some(2))).unwrap();
+    assert_eq!((rotation.from, rotation.to), (1, 2));
     env.kill(leader);
     wait_until("everything is sealed under the new key", || {
         runtime
@@ -129,16 +129,16 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     assert_eq!(env.json(&["key", "status"])["current"], 1, "nothing may have changed");
     fs::copy(&shared, &own).unwrap();
 
-    let _entered = runtime.enter();
-    let (term, unanswered) = (env.term(), UNANSWERED.load(Ordering::Relaxed));
+    let _guard = runtime.enter();
+    let (term, unanswered) = (env.term(), UNANSWERED_LOGINS.load(Ordering::Relaxed));
     let load = Load::start(&client);
     wait_until("users log in", || load.logins() >= 60);
-    let rotated = env.json(&["key", "rotate", "--to", "2"]);
+    let rotation = env.json(&["key", "rotate", "--to", "2"]);
     let logins_so_far = load.logins();
-    assert_eq!((&rotated["current"], &rotated["removable"]), (&2.into(), &serde_json::json!([1])));
+    assert_eq!((&rotation["current"], &rotation["removable"]), (&2.into(), &serde_json::json!([1])));
     wait_until("logins continue", || load.logins() >= logins_so_far + 60);
     runtime.block_on(load.finish());
-    let unanswered = UNANSWERED.load(Ordering::Relaxed) - unanswered;
+    let unanswered = UNANSWERED_LOGINS.load(Ordering::Relaxed) - unanswered;
     assert!(unanswered == 0 || env.term() != term, "{unanswered} logins without an answer, and no election");
 
     let status = env.json(&["key", "status"]);

@@ -6,10 +6,10 @@ use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::dev::{Dev, PASSWORD, cluster_file, json};
-use crate::support::WAIT_LIMIT;
+use crate::support::WAIT_TIMEOUT;
 
 /// Memory growth allowed while serving ten token lists. With 100,000 tokens, the responses total about 1 GB.
-const GROWTH_KIB: u64 = 150 * 1024;
+const GROWTH_KIB_MAX: u64 = 150 * 1024;
 
 /// A response's status line and headers, and its body length (`None` if truncated).
 struct Reply {
@@ -23,7 +23,7 @@ struct Reply {
 /// length or a missing final chunk.
 fn send_request(port: u16, target: &str, key: &str) -> Reply {
     let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
-    stream.set_read_timeout(Some(WAIT_LIMIT)).unwrap();
+    stream.set_read_timeout(Some(WAIT_TIMEOUT)).unwrap();
     let authorization =
         if key.is_empty() { String::new() } else { format!("Authorization: Bearer {key}\r\n") };
     let request = format!(
@@ -119,6 +119,6 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     }
     println!("{complete_count} complete lists, {logins} logins, {growth} KiB more than {before} KiB");
     assert!(complete_count > 0);
-    assert!(growth < GROWTH_KIB, "{growth} KiB more than {before} KiB");
+    assert!(growth < GROWTH_KIB_MAX, "{growth} KiB more than {before} KiB");
     dev.stop();
 }

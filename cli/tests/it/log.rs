@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use crate::dev::{Dev, PASSWORD, cluster_file, is_ready, json};
-use crate::support::{WAIT_LIMIT, tessera};
+use crate::support::{WAIT_TIMEOUT, tessera};
 
 const REQUEST_ID: &str = "gateway-7.42";
-const UNRESPONSIVE: &str = "server is unresponsive";
+const UNRESPONSIVE_MSG: &str = "server is unresponsive";
 /// Long enough for a server to count as unresponsive, and much shorter than the node's timeout.
 const RESPONSE_DELAY: Duration = Duration::from_millis(1300);
 
@@ -34,13 +34,13 @@ fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
     let mut server = tessera(&["server", "--config", config]);
     server.env("TESSERA_LOG_FORMAT", format).env("TESSERA_LOG_LEVEL", "warn,tessera_api=debug");
     server.stderr(File::create(log).unwrap());
-    let _running = Dev::spawn(server);
+    let _process = Dev::spawn(server);
     let started = Instant::now();
     while !is_ready(http) {
-        assert!(started.elapsed() < WAIT_LIMIT, "{}", fs::read_to_string(log).unwrap());
+        assert!(started.elapsed() < WAIT_TIMEOUT, "{}", fs::read_to_string(log).unwrap());
         std::thread::park_timeout(Duration::from_millis(20));
     }
-    while started.elapsed() < WAIT_LIMIT && !fs::read_to_string(log).unwrap().contains(UNRESPONSIVE) {
+    while started.elapsed() < WAIT_TIMEOUT && !fs::read_to_string(log).unwrap().contains(UNRESPONSIVE_MSG) {
         let mut node = TcpStream::connect(format!("127.0.0.1:{http}")).unwrap();
         write!(
             node,
@@ -50,7 +50,7 @@ fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
         node.read_to_end(&mut Vec::new()).unwrap();
     }
     let lines = fs::read_to_string(log).unwrap();
-    ["request answered", UNRESPONSIVE].map(|text| {
+    ["request answered", UNRESPONSIVE_MSG].map(|text| {
         let line = lines.lines().find(|line| line.contains(REQUEST_ID) && line.contains(text));
         line.unwrap_or_else(|| panic!("{lines}")).to_owned()
     })

@@ -10,16 +10,16 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 
 /// The client ID and shared API key that the cluster uses with this server.
-pub(crate) const CLIENT: &str = "87";
+pub(crate) const CLIENT_ID: &str = "87";
 pub(crate) const SECRET: &[u8] = b"of the validation server";
 /// The YubiKey's public ID.
-pub(crate) const IDENTITY: &str = "vvincredible";
+pub(crate) const PUBLIC_ID: &str = "vvincredible";
 
 const MODHEX: &str = "cbdefghijklnrtuv";
 
 /// Returns the YubiKey's nth OTP.
 pub(crate) fn otp(number: usize) -> String {
-    IDENTITY.chars().chain(MODHEX.chars().cycle().skip(number).take(32)).collect()
+    PUBLIC_ID.chars().chain(MODHEX.chars().cycle().skip(number).take(32)).collect()
 }
 
 /// Starts a server that lives as long as the process; returns its URL.
@@ -51,9 +51,9 @@ fn answer(mut stream: TcpStream, seen: &mut BTreeSet<String>) -> std::io::Result
     };
     let otp = value("otp");
     let status = match value("id").as_str() {
-        CLIENT if !(0..16).any(|number| self::otp(number) == otp) => "BAD_OTP",
-        CLIENT if !seen.insert(otp.clone()) => "REPLAYED_OTP",
-        CLIENT => "OK",
+        CLIENT_ID if !(0..16).any(|number| self::otp(number) == otp) => "BAD_OTP",
+        CLIENT_ID if !seen.insert(otp.clone()) => "REPLAYED_OTP",
+        CLIENT_ID => "OK",
         _ => "NO_SUCH_CLIENT",
     };
     let mut lines =

@@ -11,43 +11,43 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::policies::{Fixture, OTPS, SEED};
-use crate::support::WAIT_LIMIT;
+use crate::support::WAIT_TIMEOUT;
 
 /// Login attempts per user who depends on an external service.
-const TRIES: usize = 3;
+const ATTEMPTS: usize = 3;
 /// The users of the file-backed realm `office`. All but the first two depend on an external server.
 const USERS: [&str; 7] = ["ada", "ben", "cara", "dora", "emil", "finn", "gina"];
 
 /// Accepts connections and packets but never answers.
 struct Blackhole {
-    streams: TcpListener,
-    packets: UdpSocket,
+    tcp: TcpListener,
+    udp: UdpSocket,
 }
 
 impl Blackhole {
     fn new() -> Self {
-        let streams = TcpListener::bind("127.0.0.1:0").unwrap();
-        Self { streams, packets: UdpSocket::bind("127.0.0.1:0").unwrap() }
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        Self { tcp: listener, udp: UdpSocket::bind("127.0.0.1:0").unwrap() }
     }
 
     fn port(&self) -> String {
-        self.streams.local_addr().unwrap().port().to_string()
+        self.tcp.local_addr().unwrap().port().to_string()
     }
 
     /// Whether a connection or a packet has arrived.
     fn was_contacted(&self) -> bool {
-        self.streams.set_nonblocking(true).unwrap();
-        self.packets.set_nonblocking(true).unwrap();
-        let arrived = [self.streams.accept().map(drop), self.packets.recv(&mut [0]).map(drop)];
-        arrived
+        self.tcp.set_nonblocking(true).unwrap();
+        self.udp.set_nonblocking(true).unwrap();
+        let results = [self.tcp.accept().map(drop), self.udp.recv(&mut [0]).map(drop)];
+        results
             .iter()
             .any(|result| !result.as_ref().is_err_and(|error| error.kind() == ErrorKind::WouldBlock))
     }
 }
 
 /// Adds unresponsive LDAP and SQL resolvers in the realm `away`.
-async fn set_resolvers(env: &Fixture, dead: &Blackhole) {
-    let uri = format!("ldap://127.0.0.1:{}", dead.port());
+async fn set_resolvers(env: &Fixture, blackhole: &Blackhole) {
+    let uri = format!("ldap://127.0.0.1:{}", blackhole.port());
     let directory = [
         ("name", "directory"),
         ("type", "ldapresolver"),
@@ -77,15 +77,15 @@ async fn set_resolvers(env: &Fixture, dead: &Blackhole) {
     let resolvers = "useridresolver.LDAPIdResolver.IdResolver.directory,\
                      useridresolver.SQLIdResolver.IdResolver.database";
     env.post(0, "/system/setRealm", &[("realm", "away"), ("resolvers", resolvers)]).await.unwrap();
-    for (field, value) in [("Driver", "postgresql"), ("Server", "127.0.0.1"), ("Port", &dead.port())] {
+    for (field, value) in [("Driver", "postgresql"), ("Server", "127.0.0.1"), ("Port", &blackhole.port())] {
         let key = format!("sqlresolver.{field}.database");
         env.post(0, "/system/setConfig", &[("key", &key), ("value", value)]).await.unwrap();
     }
 }
 
 /// Adds message providers, as well as tokens that are validated by external servers.
-async fn add_external_services(env: &Fixture, dead: &Blackhole, mail_port: u16) {
-    let (port, url) = (dead.port(), format!("http://127.0.0.1:{}", dead.port()));
+async fn add_external_services(env: &Fixture, blackhole: &Blackhole, mail_port: u16) {
+    let (port, url) = (blackhole.port(), format!("http://127.0.0.1:{}", blackhole.port()));
     let sms = json!({ "server": "127.0.0.1", "port": port, "system_id": "otp", "password": "x" }).to_string();
     let mail =
         json!({ "SMTP_SERVER": "127.0.0.1", "SMTP_PORT": mail_port.to_string(), "EMAIL_FROM": "otp@example.com" }).to_string();
@@ -99,7 +99,7 @@ async fn add_external_services(env: &Fixture, dead: &Blackhole, mail_port: u16) 
     for (key, value) in [("yubico.url", url.as_str()), ("yubico.id", "87"), ("yubico.secret", "c2VjcmV0")] {
         env.post(0, "/system/setConfig", &[(key, value)]).await.unwrap();
     }
-    let radius = dead.packets.local_addr().unwrap().to_string();
+    let radius = blackhole.udp.local_addr().unwrap().to_string();
     let radius = [
         ("type", "radius"),
         ("radius.server", radius.as_str()),
@@ -146,11 +146,11 @@ async fn logins_do_not_wait_for_unrelated_servers() {
 
     // Gina's login waits for as long as the mail server keeps the connection open.
     let client = env.clients[0].clone();
-    let gina = tokio::spawn(async move {
+    let gina_login = tokio::spawn(async move {
         let form = [("user", "gina"), ("realm", "office"), ("pass", "1234")];
         client.call(Method::Post, "/validate/check", &form).await.unwrap()
     });
-    let connection = timeout(WAIT_LIMIT, mail_server.accept()).await.unwrap().unwrap();
+    let connection = timeout(WAIT_TIMEOUT, mail_server.accept()).await.unwrap().unwrap();
 
     // The other users try several times.
     let (mut others, refused) = (JoinSet::new(), Arc::new(Semaphore::new(0)));
@@ -168,7 +168,7 @@ async fn logins_do_not_wait_for_unrelated_servers() {
             [("user", user), ("realm", realm), ("pass", pass)].map(|(name, value)| (name, value.to_owned()));
         others.spawn(async move {
             let form = form.each_ref().map(|(name, value)| (*name, value.as_str()));
-            for _ in 0..TRIES {
+            for _ in 0..ATTEMPTS {
                 let reply = client.call(Method::Post, "/validate/check", &form).await.unwrap();
                 assert_eq!(reply["result"]["value"], false, "{form:?}: {reply}");
                 refused.add_permits(1);
@@ -178,11 +178,11 @@ async fn logins_do_not_wait_for_unrelated_servers() {
     for otp in &OTPS[1..] {
         log_in(otp).await;
         // Wait until the other logins are under way, so that the next round overlaps with them.
-        timeout(WAIT_LIMIT, refused.acquire_many(2)).await.unwrap().unwrap().forget();
+        timeout(WAIT_TIMEOUT, refused.acquire_many(2)).await.unwrap().unwrap().forget();
     }
-    assert!(!gina.is_finished(), "the logins waited for the mail server");
+    assert!(!gina_login.is_finished(), "the logins waited for the mail server");
     drop((mail_server, connection));
-    assert_eq!(gina.await.unwrap()["result"]["value"], false);
+    assert_eq!(gina_login.await.unwrap()["result"]["value"], false);
     while let Some(result) = others.join_next().await {
         result.unwrap();
     }

@@ -5,7 +5,7 @@ use std::process::Command;
 use crate::dev_cluster::{DevCluster, PASSWORD};
 use crate::tools::{python, require};
 
-const PHONES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/phones.py");
+const PHONE_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/phones.py");
 
 #[test]
 #[ignore = "servers: needs Python with PyNaCl and cryptography"]
@@ -13,7 +13,7 @@ fn phones_can_pair_and_answer_challenges_on_any_node() {
     require(python(), &["-c", "import nacl, cryptography"]);
     let temp = tempfile::tempdir().unwrap();
     let mut env = DevCluster::start(temp.path(), "phones", 3);
-    let output = Command::new(python()).arg(PHONES).arg(PASSWORD).args(&env.urls).output().unwrap();
+    let output = Command::new(python()).arg(PHONE_SCRIPT).arg(PASSWORD).args(&env.urls).output().unwrap();
     let messages = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{}{messages}", String::from_utf8_lossy(&output.stdout));
     env.stop();

@@ -6,7 +6,7 @@ use tessera_client::{Client, Method, passwd_resolver_spec};
 use tokio::task::spawn_blocking;
 
 use crate::dev_cluster::{DevCluster, PASSWORD};
-use crate::support::{ClosedPort, WAIT_LIMIT};
+use crate::support::{ClosedPort, WAIT_TIMEOUT};
 use crate::upstream::remote_tokens;
 
 /// The seed from RFC 4226 appendix D with its first OTPs, and a second seed with its first OTPs.
@@ -39,7 +39,7 @@ impl Fixture {
         let cluster = spawn_blocking(move || DevCluster::start(&directory, "cluster", nodes)).await.unwrap();
         let mut clients = Vec::new();
         for url in &cluster.urls {
-            let client = Client::builder().url(url).timeout(WAIT_LIMIT).build().unwrap();
+            let client = Client::builder().url(url).timeout(WAIT_TIMEOUT).build().unwrap();
             client.login("admin", PASSWORD).await.unwrap();
             clients.push(client);
         }

@@ -90,8 +90,9 @@ fn shrink_succeeds_before_the_first_installation() {
     let first = run_as_admin(&closed_port, &[shrink.as_slice(), &[&ca]].concat());
     assert!(first.status.success() && stdout(&first).contains("no nodes removed"), "{}", stderr(&first));
     // Neither a mistyped directory nor a single missing file counts as a first installation.
-    let mistyped = run_as_admin(&closed_port, &[shrink.as_slice(), &[&path("nowhere/ca.pem")]].concat());
-    assert!(!mistyped.status.success(), "{}", stdout(&mistyped));
+    let bad_path_output =
+        run_as_admin(&closed_port, &[shrink.as_slice(), &[&path("nowhere/ca.pem")]].concat());
+    assert!(!bad_path_output.status.success(), "{}", stdout(&bad_path_output));
     std::fs::write(&config, "[cluster]\njoin = [\"otp1:7580\"]\n").unwrap();
     let running = run_as_admin(&closed_port, &[shrink.as_slice(), &[&ca]].concat());
     assert!(!running.status.success() && stderr(&running).contains("ca.pem"), "{}", stderr(&running));

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use crate::dev_cluster::DevCluster;
 use crate::policies::{Fixture, OTPS, SEED};
-use crate::support::{ClosedPort, WAIT_LIMIT};
+use crate::support::{ClosedPort, WAIT_TIMEOUT};
 use crate::tools::require;
 
 impl Fixture {
@@ -100,7 +100,7 @@ async fn sms_policies_apply_across_nodes() {
             tokio::task::yield_now().await;
         }
     };
-    timeout(WAIT_LIMIT, next).await.unwrap();
+    timeout(WAIT_TIMEOUT, next).await.unwrap();
     // The expected OTP was computed with `oathtool -c 6`.
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "555:287922");
     let listing = env.clients[1].call(Method::Get, "/system/getProvider", &[("type", "sms")]).await.unwrap();
@@ -124,7 +124,7 @@ async fn email_policies_apply_across_nodes() {
         .unwrap();
     let mut lines = BufReader::new(server.stdout.take().unwrap()).lines();
     let wait_for_listener = async { while TcpStream::connect(("127.0.0.1", port)).await.is_err() {} };
-    timeout(WAIT_LIMIT, wait_for_listener).await.unwrap();
+    timeout(WAIT_TIMEOUT, wait_for_listener).await.unwrap();
 
     add_providers_via_cli(&env.cluster, port);
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
@@ -139,7 +139,7 @@ async fn email_policies_apply_across_nodes() {
     let transaction = reply["detail"]["transactionid"].as_str().unwrap_or_else(|| panic!("{reply}"));
     let mut mail = String::new();
     while !mail.contains("END MESSAGE") {
-        mail += &timeout(WAIT_LIMIT, lines.next_line()).await.unwrap().unwrap().unwrap();
+        mail += &timeout(WAIT_TIMEOUT, lines.next_line()).await.unwrap().unwrap().unwrap();
         mail.push('\n');
     }
     assert!(mail.contains("\nSubject: For E1\n") && mail.contains("\nTo: hans@example.org\n"), "{mail}");

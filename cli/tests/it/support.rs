@@ -5,7 +5,7 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 /// How long a test waits for a condition or a reply. It only guards against hanging.
-pub(crate) const WAIT_LIMIT: Duration = Duration::from_secs(120);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 /// The request timeout for commands, equal to [`WAIT_TIMEOUT`].
 pub(crate) const TIMEOUT: &str = "--timeout=120";
 

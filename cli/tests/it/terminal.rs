@@ -17,7 +17,7 @@ fn scripts_find_and_change_tokens_without_prompts() {
     let operator = Operator { home: &home, url: &env.urls[0] };
     saves_the_ca_with_the_session(&operator, temp.path());
     populate(&operator, temp.path());
-    finds_the_tokens_of_an_owner(&operator);
+    finds_tokens_by_owner(&operator);
     finds_owners_across_realms(&operator);
     gets_empty_lists_for_missing_objects(&operator);
     finds_audit_rows_by_displayed_time(&operator);
@@ -82,7 +82,7 @@ fn populate(operator: &Operator<'_>, temp: &Path) {
     }
 }
 
-fn finds_the_tokens_of_an_owner(operator: &Operator<'_>) {
+fn finds_tokens_by_owner(operator: &Operator<'_>) {
     let (alice, shop) = (["--owner", "alice"], ["--realm", "shop"]);
     assert_eq!(operator.serials(&alice), ["O1"]);
     assert_eq!(operator.serials(&[alice, shop].concat()), ["S1", "S2", "S3"]);

@@ -14,7 +14,7 @@ use tessera_core::time::{DateTime, UnixMillis};
 use crate::dev::{PASSWORD, json};
 use crate::dev_cluster::{DevCluster, SEED};
 use crate::mock_yubico;
-use crate::support::WAIT_LIMIT;
+use crate::support::WAIT_TIMEOUT;
 
 /// RFC 4226 appendix D.
 const HOTP: [&str; 10] =
@@ -123,7 +123,7 @@ fn devices() -> Vec<Device> {
     let hotp = || from_list(HOTP.map(Response::from));
     let yubikey = YUBIKEY.map(|otp| Response::from(format!("ecebeeejedecebeg{otp}").as_str()));
     let ocra = OCRA.map(|(question, value)| Response { question: Some(question), ..Response::from(value) });
-    let repeating = |device: Device| Device { allows_replay: true, ..device };
+    let allow_replay = |device: Device| Device { allows_replay: true, ..device };
     vec![
         device("E-HMAC", init("hmac", "E-HMAC", Some(SEED), &[]), hotp(), "000000"),
         device(
@@ -138,19 +138,19 @@ fn devices() -> Vec<Device> {
             time_based(10, move |slot| motp.code(slot)),
             "zzzzzz",
         ),
-        repeating(device(
+        allow_replay(device(
             "E-PW",
             init("pw", "E-PW", Some("geheim"), &[]),
             Box::new(|| Response::from("geheim")),
             "falsch",
         )),
-        repeating(device(
+        allow_replay(device(
             "E-SPASS",
             init("spass", "E-SPASS", None, &[]),
             Box::new(|| Response::from("")),
             "x",
         )),
-        repeating(device(
+        allow_replay(device(
             "E-DPW",
             init("dpw", "E-DPW", Some("12341234123412341234123412341234"), &[]),
             Box::new(day),
@@ -164,7 +164,7 @@ fn devices() -> Vec<Device> {
         ),
         device(
             "E-YUBICO",
-            init("yubico", "E-YUBICO", None, &[("yubico.tokenid", mock_yubico::IDENTITY)]),
+            init("yubico", "E-YUBICO", None, &[("yubico.tokenid", mock_yubico::PUBLIC_ID)]),
             from_list((0..16).map(|number| Response::from(mock_yubico::otp(number).as_str()))),
             "vvincrediblecccccccccccccccccccccccccccccccc",
         ),
@@ -235,7 +235,7 @@ async fn answer(client: &Client, transaction: &str, value: &str) -> bool {
 }
 
 async fn connect(url: &str) -> Client {
-    let client = Client::builder().url(url).timeout(WAIT_LIMIT).build().unwrap();
+    let client = Client::builder().url(url).timeout(WAIT_TIMEOUT).build().unwrap();
     client.login("admin", PASSWORD).await.unwrap();
     client
 }
@@ -264,7 +264,7 @@ async fn exercise(device: &mut Device, nodes: &[Client; 3]) {
 
 /// Waits for a leader other than `old_leader` and returns its ID.
 fn leader(url: &str, home: &Path, old_leader: Option<u64>) -> u64 {
-    let deadline = Instant::now() + WAIT_LIMIT;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     let status = ["cluster", "status", "--url", url, "--user", "admin", "--password", PASSWORD, "--json"];
     loop {
         let status = json(&status, home);
@@ -290,7 +290,7 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
         .unwrap();
     for (key, value) in [
         ("yubico.url", mock_yubico::start().as_str()),
-        ("yubico.id", mock_yubico::CLIENT),
+        ("yubico.id", mock_yubico::CLIENT_ID),
         ("yubico.secret", &BASE64.encode(mock_yubico::SECRET)),
     ] {
         nodes[0].set_config(key, value, None).await.unwrap();

@@ -91,7 +91,7 @@ impl<'a> Cluster<'a> {
     /// Polls until the user approves a push challenge, and returns that challenge's transaction id.
     pub(crate) fn wait_for_push(&self, pin: &Secret, transaction: &str) -> Result<String, Failure> {
         let request = self.request(pin, Some(transaction))?;
-        let polls = async {
+        let poll_loop = async {
             loop {
                 match self.client.check_status_of(&request.0).await {
                     Ok(all) => {
@@ -111,7 +111,7 @@ impl<'a> Cluster<'a> {
             }
         };
         self.run(async {
-            timeout(PUSH_TIMEOUT, polls)
+            timeout(PUSH_TIMEOUT, poll_loop)
                 .await
                 .map_err(|_| Failure::rejected("timed out waiting for push approval"))?
         })

@@ -13,9 +13,9 @@ use crate::login::{self, Application, Input};
 use crate::options::Options;
 
 /// Syslog priorities.
-const ERROR: c_int = 3;
-const NOTICE: c_int = 5;
-const DEBUG: c_int = 7;
+const LOG_ERR: c_int = 3;
+const LOG_NOTICE: c_int = 5;
+const LOG_DEBUG: c_int = 7;
 
 #[link(name = "pam")]
 unsafe extern "C" {
@@ -32,12 +32,12 @@ impl PamHooks for Module {
         let debug = options.as_ref().is_ok_and(|options| options.debug);
         let (code, priority, text) = match options.and_then(|options| login::run(handle, &options, &user)) {
             Ok(()) if !debug => return PamResultCode::PAM_SUCCESS,
-            Ok(()) => (PamResultCode::PAM_SUCCESS, DEBUG, "login accepted".to_owned()),
-            Err(Failure::Rejected(reason)) => (PamResultCode::PAM_AUTH_ERR, NOTICE, reason),
+            Ok(()) => (PamResultCode::PAM_SUCCESS, LOG_DEBUG, "login accepted".to_owned()),
+            Err(Failure::Rejected(reason)) => (PamResultCode::PAM_AUTH_ERR, LOG_NOTICE, reason),
             Err(Failure::Unavailable(reason)) => {
-                (PamResultCode::PAM_AUTHINFO_UNAVAIL, ERROR, format!("cluster unavailable: {reason}"))
+                (PamResultCode::PAM_AUTHINFO_UNAVAIL, LOG_ERR, format!("cluster unavailable: {reason}"))
             }
-            Err(Failure::Misconfigured(reason)) => (PamResultCode::PAM_SERVICE_ERR, ERROR, reason),
+            Err(Failure::Misconfigured(reason)) => (PamResultCode::PAM_SERVICE_ERR, LOG_ERR, reason),
         };
         let line =
             CString::new(format!("user {user:?}: {text}").replace(char::is_control, " ")).unwrap_or_default();
@@ -69,9 +69,9 @@ impl Application for PamHandle {
     }
 
     fn set_password(&mut self, password: &[u8]) -> Result<(), Failure> {
-        let terminated = Zeroizing::new([password, b"\0"].concat());
+        let c_string = Zeroizing::new([password, b"\0"].concat());
         // SAFETY: the bytes are NUL-terminated and outlive the item, which libpam copies.
-        let item = unsafe { AuthTok::from_raw(terminated.as_ptr().cast()) };
+        let item = unsafe { AuthTok::from_raw(c_string.as_ptr().cast()) };
         self.set_item_str(item)
             .map_err(|_| Failure::rejected("failed to store the password for later modules"))
     }

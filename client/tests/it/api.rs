@@ -178,10 +178,10 @@ async fn delete_reports_whether_the_object_existed() {
 #[tokio::test]
 async fn a_passwd_resolver_is_created_or_updated() {
     let absent = r#"{"type": null, "data": {}, "resolver": "pwres"}"#;
-    let present = r#"{"type": "passwdresolver", "data": {"fileName": "/old"}, "resolver": "pwres", "spec": "s", "admin": false}"#;
+    let existing_resolver = r#"{"type": "passwdresolver", "data": {"fileName": "/old"}, "resolver": "pwres", "spec": "s", "admin": false}"#;
     let cases = [
         (absent, "name=pwres&type=passwdresolver&fileName=%2Fnew"),
-        (present, "name=pwres&type=passwdresolver&previous_name=pwres&fileName=%2Fnew"),
+        (existing_resolver, "name=pwres&type=passwdresolver&previous_name=pwres&fileName=%2Fnew"),
     ];
     for (existing, sent) in cases {
         let server = Server::start(move |request| match request.path() {

@@ -6,7 +6,7 @@ use tessera_client::{CheckRequest, Client, ClientError, TokenSelector, UrlChoice
 
 use crate::server::{MockResponse, Server, TEST_TIMEOUT, builder, ok, status, value};
 
-const TRUE: &str = r#"{"result": {"status": true, "value": true}, "id": 0}"#;
+const SUCCESS_BODY: &str = r#"{"result": {"status": true, "value": true}, "id": 0}"#;
 
 fn client(urls: &[&str]) -> Client {
     builder().urls(urls.iter().copied()).build().unwrap()
@@ -14,8 +14,8 @@ fn client(urls: &[&str]) -> Client {
 
 #[tokio::test]
 async fn validate_fails_over_after_a_refused_connection() {
-    let down = Server::refused_url();
-    let up = Server::start(|_| ok(TRUE)).await;
+    let down = Server::closed_port_url();
+    let up = Server::start(|_| ok(SUCCESS_BODY)).await;
     let client = client(&[&down, &up.url]);
     for _ in 0..4 {
         assert!(client.check(&CheckRequest::user("alice", "755224")).await.unwrap().is_accepted());
@@ -25,7 +25,7 @@ async fn validate_fails_over_after_a_refused_connection() {
 
 #[tokio::test]
 async fn a_connect_error_names_the_node_but_not_the_otp() {
-    let down = Server::refused_url();
+    let down = Server::closed_port_url();
     let error = client(&[&down]).check(&CheckRequest::user("alice", "755224")).await.unwrap_err();
     assert!(matches!(&error, ClientError::Connect { url, .. } if *url == down), "{error}");
     assert!(!error.outcome_is_unknown());
@@ -38,7 +38,7 @@ async fn a_connect_error_names_the_node_but_not_the_otp() {
 async fn validate_is_not_retried_after_503_or_a_broken_connection() {
     for answer in [status(503, ""), MockResponse::HangUp] {
         let first = Server::start(move |_| answer.clone()).await;
-        let second = Server::start(|_| ok(TRUE)).await;
+        let second = Server::start(|_| ok(SUCCESS_BODY)).await;
         let client = client(&[&first.url, &second.url]);
         let error = client.check(&CheckRequest::user("alice", "755224")).await.unwrap_err();
         assert!(error.outcome_is_unknown(), "{error}");
@@ -51,7 +51,7 @@ async fn validate_is_not_retried_after_503_or_a_broken_connection() {
 async fn validate_with_an_idempotency_key_is_retried_with_the_same_key() {
     for answer in [status(503, ""), MockResponse::HangUp] {
         let first = Server::start(move |_| answer.clone()).await;
-        let second = Server::start(|_| ok(TRUE)).await;
+        let second = Server::start(|_| ok(SUCCESS_BODY)).await;
         let client = client(&[&first.url, &second.url]);
         let request = CheckRequest {
             idempotency_key: Some("login-4711".to_owned()),
@@ -91,7 +91,7 @@ async fn changes_are_not_retried_after_503() {
 #[tokio::test]
 async fn a_503_takes_precedence_over_a_refused_connection() {
     let first = Server::start(|_| status(503, "")).await;
-    let down = Server::refused_url();
+    let down = Server::closed_port_url();
     let error = client(&[&first.url, &down]).list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::Status { code: 503 }), "{error}");
 }
@@ -121,7 +121,8 @@ async fn retryable_requests_are_hedged_when_a_node_freezes() {
 #[tokio::test]
 async fn requests_go_round_robin_or_stay_with_one_node() {
     for (choice, expected) in [(UrlChoice::RoundRobin, (2, 2)), (UrlChoice::Pinned, (4, 0))] {
-        let (first, second) = (Server::start(|_| ok(TRUE)).await, Server::start(|_| ok(TRUE)).await);
+        let (first, second) =
+            (Server::start(|_| ok(SUCCESS_BODY)).await, Server::start(|_| ok(SUCCESS_BODY)).await);
         let client = builder().urls([&first.url, &second.url]).url_choice(choice).build().unwrap();
         for _ in 0..4 {
             client.check(&CheckRequest::user("alice", "1")).await.unwrap();
@@ -132,8 +133,9 @@ async fn requests_go_round_robin_or_stay_with_one_node() {
 
 #[tokio::test]
 async fn a_pinned_client_fails_over_and_pins_the_new_node() {
-    let down = Server::refused_url();
-    let (second, third) = (Server::start(|_| ok(TRUE)).await, Server::start(|_| ok(TRUE)).await);
+    let down = Server::closed_port_url();
+    let (second, third) =
+        (Server::start(|_| ok(SUCCESS_BODY)).await, Server::start(|_| ok(SUCCESS_BODY)).await);
     let client =
         builder().urls([&down, &second.url, &third.url]).url_choice(UrlChoice::Pinned).build().unwrap();
     for _ in 0..3 {
@@ -146,7 +148,7 @@ async fn a_pinned_client_fails_over_and_pins_the_new_node() {
 async fn health_checks_probe_every_node() {
     let ready = Server::start(|_| ok("ok")).await;
     let learner = Server::start(|_| status(503, "no leader\n")).await;
-    let down = Server::refused_url();
+    let down = Server::closed_port_url();
     let found = client(&[&ready.url, &learner.url, &down]).readyz().await;
     let summary: Vec<_> =
         found.iter().map(|node| (node.healthy, node.message.as_str(), node.error.is_some())).collect();

@@ -62,8 +62,8 @@ async fn lookup_falls_back_to_the_bare_login_if_no_tokens_are_found() {
 #[tokio::test]
 async fn lookup_does_not_fall_back_if_the_owner_has_other_tokens() {
     let (server, client) = mock_server(|request| {
-        let is_found = !request.target.contains("&realm=") || !request.target.contains("serial=");
-        page(if is_found { &["A1"] } else { &[] })
+        let has_match = !request.target.contains("&realm=") || !request.target.contains("serial=");
+        page(if has_match { &["A1"] } else { &[] })
     })
     .await;
     let request = ShowRequest { serial: Some("B*".to_owned()), ..request_for("alice", "shop") };

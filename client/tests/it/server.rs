@@ -107,7 +107,7 @@ impl Server {
 
     /// Returns a URL that refuses connections. The port stays bound until the process exits, so no other test
     /// can take it.
-    pub(crate) fn refused_url() -> String {
+    pub(crate) fn closed_port_url() -> String {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
         let url = format!("http://{}", socket.local_addr().unwrap());

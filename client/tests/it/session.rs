@@ -4,7 +4,7 @@ use tessera_client::{CheckRequest, ClientError, Session, TokenSelector};
 
 use crate::server::{MockResponse, RecordedRequest, Server, builder, error, ok, status, value, with_client};
 
-const CLEARED: &str = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/";
+const EXPIRED_ATTRIBUTES: &str = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/";
 
 fn cookies(body: &str, generation: u32) -> MockResponse {
     MockResponse::Reply {
@@ -20,14 +20,16 @@ fn cookies(body: &str, generation: u32) -> MockResponse {
     }
 }
 
-const LOGGED_IN: &str = r#"{"jsonrpc": "2.0802", "result": {"status": true, "value": true}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1, "detail": {"message": "Login successful for user admin"}}"#;
-const REFUSED: &str = r#"{"jsonrpc": "2.0802", "result": {"status": true, "value": false}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1, "detail": {"message": "Bad username or password"}}"#;
+const LOGIN_OK_BODY: &str = r#"{"jsonrpc": "2.0802", "result": {"status": true, "value": true}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1, "detail": {"message": "Login successful for user admin"}}"#;
+const LOGIN_FAILED_BODY: &str = r#"{"jsonrpc": "2.0802", "result": {"status": true, "value": false}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1, "detail": {"message": "Bad username or password"}}"#;
 
 /// Every reply to `admin/show` carries renewed cookies (generation 2), as when a session is about to expire.
 fn server(request: &RecordedRequest) -> MockResponse {
     match request.path() {
-        "/admin/login" if request.body == "username=admin&password=geheim+%26+mehr" => cookies(LOGGED_IN, 1),
-        "/admin/login" => status(401, REFUSED),
+        "/admin/login" if request.body == "username=admin&password=geheim+%26+mehr" => {
+            cookies(LOGIN_OK_BODY, 1)
+        }
+        "/admin/login" => status(401, LOGIN_FAILED_BODY),
         "/admin/show" => cookies(
             r#"{"result": {"status": true, "value": {"data": [], "resultset": {"pages": 1, "page": 1}}}, "id": 1}"#,
             2,
@@ -35,10 +37,10 @@ fn server(request: &RecordedRequest) -> MockResponse {
         "/admin/logout" => MockResponse::Reply {
             status: 200,
             headers: vec![
-                ("Set-Cookie", format!("access_token_cookie=; {CLEARED}")),
-                ("Set-Cookie", format!("csrf_access_token=; {CLEARED}")),
+                ("Set-Cookie", format!("access_token_cookie=; {EXPIRED_ATTRIBUTES}")),
+                ("Set-Cookie", format!("csrf_access_token=; {EXPIRED_ATTRIBUTES}")),
             ],
-            body: LOGGED_IN.to_owned(),
+            body: LOGIN_OK_BODY.to_owned(),
         },
         _ => value("1"),
     }
@@ -91,7 +93,7 @@ async fn a_session_can_be_resumed_by_another_client_on_another_node() {
 #[tokio::test]
 async fn the_session_is_not_sent_to_validate() {
     let (server, client) = with_client(|request| match request.path() {
-        "/validate/check" => ok(LOGGED_IN),
+        "/validate/check" => ok(LOGIN_OK_BODY),
         _ => server(request),
     })
     .await;

@@ -133,7 +133,7 @@ fn parse_challenges(header: &str) -> Vec<Challenge> {
             None => name.trim(),
         };
         if let Some(challenge) = &mut current {
-            challenge.parameters.push((name.to_ascii_lowercase(), unquoted(value.trim())));
+            challenge.parameters.push((name.to_ascii_lowercase(), unquote(value.trim())));
         }
     }
     found.extend(current);
@@ -144,16 +144,16 @@ fn parse_challenges(header: &str) -> Vec<Challenge> {
 fn split_at_commas(header: &str) -> impl Iterator<Item = &str> {
     let (mut is_quoted, mut is_escaped) = (false, false);
     header.split(move |ch| {
-        let escapes = is_quoted && !is_escaped && ch == '\\';
+        let starts_escape = is_quoted && !is_escaped && ch == '\\';
         if ch == '"' && !is_escaped {
             is_quoted = !is_quoted;
         }
-        is_escaped = escapes;
+        is_escaped = starts_escape;
         ch == ',' && !is_quoted
     })
 }
 
-fn unquoted(value: &str) -> String {
+fn unquote(value: &str) -> String {
     let Some(inner) = value.strip_prefix('"').and_then(|value| value.strip_suffix('"')) else {
         return value.to_owned();
     };
@@ -185,9 +185,12 @@ mod tests {
         let client_nonce = "f2/wE4q74E6zIJEtWaHKaf5wv/H5QzzpXusqGemxURZJ";
         let answer = |headers: &[&str]| authorization(headers, LOGIN, TARGET, client_nonce).unwrap();
         let (md5, sha256) = (challenge("MD5"), challenge("SHA-256"));
-        let by_md5 = answer(&[&md5]);
-        assert!(by_md5.contains("response=\"8ca523f5e9506fed4657c9700eebdbec\""), "{by_md5}");
-        assert!(by_md5.contains("opaque=\"FQhe/qaU925kfnzjCev0ciny7QMkPqMAFRtzCUYo5tdS\""), "{by_md5}");
+        let md5_response = answer(&[&md5]);
+        assert!(md5_response.contains("response=\"8ca523f5e9506fed4657c9700eebdbec\""), "{md5_response}");
+        assert!(
+            md5_response.contains("opaque=\"FQhe/qaU925kfnzjCev0ciny7QMkPqMAFRtzCUYo5tdS\""),
+            "{md5_response}"
+        );
         let expected = "response=\"753927fa0e85d155564e2e272a28d1802ca10daf4496794697cf8db5856cb6c1\"";
         let all = format!("Basic realm=\"x\", {md5}, {sha256}");
         for headers in [&[md5.as_str(), &sha256][..], &[&all]] {

@@ -18,7 +18,7 @@ use crate::error::causes;
 use crate::tls::{client_config_with_identity, describe_tls_error};
 
 /// Maximum reply size in bytes.
-const REPLY_MAX: usize = 64 * 1024;
+const REPLY_BYTES_MAX: usize = 64 * 1024;
 const REDIRECTS_MAX: usize = 5;
 
 /// Returns true if the message is sent in the URL of a GET request.
@@ -29,11 +29,11 @@ fn is_get(settings: &Settings) -> bool {
 /// Follows only redirects that preserve the message: a GET with the same query, or status 307 or 308.
 ///
 /// See RFC 9110, section 15.4. A 303 is also followed, because it means that the message was accepted.
-fn redirect_policy(by_get: bool) -> Policy {
+fn redirect_policy(uses_get: bool) -> Policy {
     Policy::custom(move |attempt| {
         let same_query = attempt.previous().last().is_some_and(|url| url.query() == attempt.url().query());
         let preserves_message =
-            if by_get { same_query } else { matches!(attempt.status().as_u16(), 307 | 308) };
+            if uses_get { same_query } else { matches!(attempt.status().as_u16(), 307 | 308) };
         let is_see_other = attempt.status().as_u16() == 303;
         if (preserves_message || is_see_other) && attempt.previous().len() <= REDIRECTS_MAX {
             attempt.follow()
@@ -129,13 +129,13 @@ async fn authenticate(
     request: RequestBuilder,
     access: HttpAuth,
 ) -> Result<Request, ProviderError> {
-    let built = |request: RequestBuilder| request.build().map_err(|error| refused(error.without_url()));
+    let build = |request: RequestBuilder| request.build().map_err(|error| refused(error.without_url()));
     let (user, password) = match access {
-        HttpAuth::Anonymous => return built(request),
-        HttpAuth::Basic { user, password } => return built(request.basic_auth(user, Some(password))),
+        HttpAuth::Anonymous => return build(request),
+        HttpAuth::Basic { user, password } => return build(request.basic_auth(user, Some(password))),
         HttpAuth::Digest { user, password } => (user, password),
     };
-    let mut request = built(request)?;
+    let mut request = build(request)?;
     let mut bare = Request::new(request.method().clone(), request.url().clone());
     bare.url_mut().set_query(None);
     let response = execute(client, bare).await?;
@@ -154,8 +154,8 @@ async fn authenticate(
     let answer = digest_auth::authorization(&headers, login, target, &HEXLOWER.encode(&random));
     let answer = answer
         .ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
-    let mut answer =
-        HeaderValue::try_from(answer).map_err(|_| refused("the user name cannot be sent in an HTTP header"))?;
+    let mut answer = HeaderValue::try_from(answer)
+        .map_err(|_| refused("the user name cannot be sent in an HTTP header"))?;
     answer.set_sensitive(true);
     request.headers_mut().insert(AUTHORIZATION, answer);
     Ok(request)
@@ -189,7 +189,7 @@ async fn send(client: &Client, request: RequestBuilder, access: HttpAuth) -> Res
     // A truncated reply is not an error, because the gateway has already received the message.
     while let Ok(Some(chunk)) = response.chunk().await {
         body.extend_from_slice(&chunk);
-        if body.len() > REPLY_MAX {
+        if body.len() > REPLY_BYTES_MAX {
             break;
         }
     }
@@ -223,14 +223,15 @@ pub(super) async fn send_form(
     text: &SecretText,
 ) -> Result<String, ProviderError> {
     let (url, access) = target(settings, "URL")?;
-    let fixed = settings.members("PARAMETER");
-    let own = [
+    let static_params = settings.members("PARAMETER");
+    let message_params = [
         (settings.text_or_default("SMS_PHONENUMBER_KEY"), to),
         (settings.text_or_default("SMS_TEXT_KEY"), text.expose()),
     ];
-    let own = own.into_iter().filter(|(name, _)| fixed.iter().all(|(other, _)| other != name));
+    let message_params =
+        message_params.into_iter().filter(|(name, _)| static_params.iter().all(|(other, _)| other != name));
     let parameters: Vec<(&str, &str)> =
-        own.chain(fixed.iter().map(|(name, value)| (*name, value.as_str()))).collect();
+        message_params.chain(static_params.iter().map(|(name, value)| (*name, value.as_str()))).collect();
     let client = client(settings).await?;
     let request = match settings.text_or_default("HTTP_Method").to_ascii_uppercase().as_str() {
         "GET" => client.get(url).query(&parameters),

@@ -15,7 +15,7 @@ use tessera_core::message::template::{Headers, MailText, MessageValues};
 use tessera_core::secret::SecretText;
 use tokio::time::timeout;
 
-use super::mime::{encode_mail, mailbox, new_id, plain_mail, with_ascii_domain};
+use super::mime::{encode_mail, mailbox, new_message_id, plain_mail, with_ascii_domain};
 use super::settings::{Settings, TrustSetting, as_text};
 use super::{ProviderError, mail_template, refused};
 
@@ -98,16 +98,16 @@ async fn server(settings: &Settings, names: &SettingNames) -> Result<Server, Pro
     } else {
         25
     };
-    let (mut wrapper, mut upgrade) = (None, None);
+    let (mut smtps_params, mut starttls_params) = (None, None);
     if use_ssl || start_tls {
         if ["CERTFILE", "certfile"].iter().any(|name| settings.text(name).is_some()) {
             return Err(refused("client certificates are not supported for SMTP; remove CERTFILE"));
         }
         let parameters = tls_parameters(host, &settings.trust_setting().await?).map_err(refused)?;
         if use_ssl {
-            wrapper = Some(parameters);
+            smtps_params = Some(parameters);
         } else {
-            upgrade = Some(parameters);
+            starttls_params = Some(parameters);
         }
     }
     let login = settings.text(names.user).map(|user| {
@@ -119,15 +119,15 @@ async fn server(settings: &Settings, names: &SettingNames) -> Result<Server, Pro
         port: settings.port(names.port).or(port).unwrap_or(default_port),
         connect: settings.total_timeout,
         hello: ehlo_name(settings, names).await,
-        implicit_tls: wrapper,
-        start_tls: upgrade,
+        implicit_tls: smtps_params,
+        start_tls: starttls_params,
         login,
     })
 }
 
-fn tls_parameters(host: &str, trusted: &TrustSetting) -> Result<TlsParameters, Error> {
+fn tls_parameters(host: &str, trust: &TrustSetting) -> Result<TlsParameters, Error> {
     let builder = TlsParameters::builder(host.to_owned());
-    match trusted {
+    match trust {
         TrustSetting::System => builder,
         TrustSetting::Only(pem) => builder
             .certificate_store(CertificateStore::None)
@@ -141,9 +141,9 @@ impl Server {
     /// Connects, with TLS and authentication as configured.
     async fn connect(&self) -> Result<AsyncSmtpConnection, Error> {
         let (address, limit) = ((self.host.as_str(), self.port), Some(self.connect));
-        let connecting =
+        let connect_future =
             AsyncSmtpConnection::connect_tokio1(address, limit, &self.hello, self.implicit_tls.clone(), None);
-        let mut connection = connecting.await?;
+        let mut connection = connect_future.await?;
         if let Some(parameters) = &self.start_tls {
             connection.starttls(parameters.clone(), &self.hello).await?;
         }
@@ -222,12 +222,12 @@ pub(super) async fn probe_sms(settings: &Settings) -> Result<(), ProviderError> 
 /// Sends an e-mail, using the provider's template if it has one and otherwise the text from the policies.
 pub(super) async fn send(
     settings: &Settings,
-    templates: Option<&Path>,
+    template_dir: Option<&Path>,
     to: &str,
     text: &MailText,
     values: MessageValues<'_>,
 ) -> Result<String, ProviderError> {
-    let Some(template) = mail_template::find(settings, templates).await? else {
+    let Some(template) = mail_template::find(settings, template_dir).await? else {
         return send_plain(settings, to, text, values).await;
     };
     let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
@@ -240,7 +240,7 @@ pub(super) async fn send(
     }
     let now = Message::builder().date_now().from(from.clone()).to(to.clone()).body(String::new());
     let date = now.map_err(refused)?.headers().get_raw("Date").unwrap_or_default().to_owned();
-    let (sender, recipient, id) = (from.to_string(), to.to_string(), new_id(&from.email)?);
+    let (sender, recipient, id) = (from.to_string(), to.to_string(), new_message_id(&from.email)?);
     let headers = Headers { from: &sender, to: &recipient, date: &date, id: &id, subject };
     let mail = text.render(values, &template, &headers);
     let envelope = Envelope::new(Some(from.email), vec![to.email]).map_err(refused)?;

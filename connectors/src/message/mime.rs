@@ -28,7 +28,7 @@ pub(super) fn with_ascii_domain(mailbox: Mailbox) -> Mailbox {
 }
 
 /// Generates a `Message-ID`. Many servers reject e-mails without one.
-pub(super) fn new_id(sender: &Address) -> Result<String, ProviderError> {
+pub(super) fn new_message_id(sender: &Address) -> Result<String, ProviderError> {
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|_| refused("failed to generate a random Message-ID"))?;
     Ok(format!("<{}@{}>", HEXLOWER.encode(&random), sender.domain()))
@@ -44,7 +44,7 @@ pub(super) fn plain_mail(
         .from(from.clone())
         .to(to)
         .subject(subject)
-        .message_id(Some(new_id(&from.email)?))
+        .message_id(Some(new_message_id(&from.email)?))
         .header(MIME_VERSION_1_0)
         .header(ContentType::TEXT_PLAIN)
         .body(body.to_owned())
@@ -63,9 +63,9 @@ pub(super) fn encode_mail(mail: &RenderedMail) -> Vec<u8> {
     if kind.is_none() {
         source.push_str("Content-Type: text/plain; charset=utf-8\r\n");
     }
-    let has_parts = kind.is_some_and(|kind| kind.to_ascii_lowercase().starts_with("multipart/"));
+    let is_multipart = kind.is_some_and(|kind| kind.to_ascii_lowercase().starts_with("multipart/"));
     let text = mail.body.expose();
-    if has_parts || value("Content-Transfer-Encoding").is_some() {
+    if is_multipart || value("Content-Transfer-Encoding").is_some() {
         // The template specifies its own encoding.
         source.push_str("\r\n");
         source.push_str(&text.replace("\r\n", "\n").replace('\n', "\r\n"));

@@ -17,7 +17,7 @@ use super::ProviderError;
 use crate::tls::Trust;
 
 /// Maximum size of a certificate or template file, in bytes.
-const FILE_MAX: u64 = 1024 * 1024;
+const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// A provider's decrypted settings and timeouts.
 pub(super) struct Settings {
@@ -212,8 +212,10 @@ async fn load_pem(name: &str, value: &str) -> Result<String, ProviderError> {
 /// Reads a regular file of limited size, so that a device or a log file cannot exhaust memory.
 pub(super) async fn read_text(path: &Path) -> std::io::Result<String> {
     let file = tokio::fs::metadata(path).await?;
-    if !file.is_file() || file.len() > FILE_MAX {
-        return Err(std::io::Error::other(format!("not a regular file, or larger than {FILE_MAX} bytes")));
+    if !file.is_file() || file.len() > FILE_BYTES_MAX {
+        return Err(std::io::Error::other(format!(
+            "not a regular file, or larger than {FILE_BYTES_MAX} bytes"
+        )));
     }
     tokio::fs::read_to_string(path).await
 }

@@ -36,7 +36,7 @@ pub(super) async fn submit(
     if text.len() <= TEXT_MAX {
         return sessions.request(settings, SUBMIT_SM, &addresses.message(0, coding, &text)).await;
     }
-    let parts = parts(coding, &text);
+    let parts = split_segments(coding, &text);
     let count = u8::try_from(parts.len()).map_err(|_| refused("the message is too long for SMS"))?;
     let mut reference = [0];
     getrandom::fill(&mut reference).map_err(|_| refused("failed to generate a random message reference"))?;
@@ -68,12 +68,15 @@ fn encode_text(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<
 }
 
 /// Splits a long text into segments without breaking a surrogate pair (RFC 2781).
-fn parts(coding: u8, text: &[u8]) -> Vec<&[u8]> {
+fn split_segments(coding: u8, text: &[u8]) -> Vec<&[u8]> {
     let (mut parts, mut rest) = (Vec::new(), text);
     while !rest.is_empty() {
         let mut end = SEGMENT_BYTES_MAX.min(rest.len());
-        let begins_pair = |byte: &u8| (0xd8..0xdc).contains(byte);
-        if coding == UCS_2 && end < rest.len() && rest.get(end.saturating_sub(2)).is_some_and(begins_pair) {
+        let is_high_surrogate = |byte: &u8| (0xd8..0xdc).contains(byte);
+        if coding == UCS_2
+            && end < rest.len()
+            && rest.get(end.saturating_sub(2)).is_some_and(is_high_surrogate)
+        {
             end -= 2;
         }
         let (part, tail) = rest.split_at(end);

@@ -11,7 +11,7 @@ use super::{ROUNDS_MAX, UnusableHash, crypt64};
 const SALT_LENGTH: usize = 2;
 const HASH_LENGTH: usize = 13;
 const PASSWORD_CHARACTERS: usize = 8;
-const ENCRYPTIONS: u32 = 25;
+const ITERATIONS: u32 = 25;
 const EXTENDED_MARKER: char = '_';
 const EXTENDED_LENGTH: usize = 20;
 
@@ -127,13 +127,13 @@ pub(super) fn hash_with_stored_params(stored: &str, password: &[u8]) -> Result<S
     let salt = stored.get(..SALT_LENGTH).ok_or(UnusableHash::Malformed)?;
     let exchange = salt_mask(salt).ok_or(UnusableHash::Malformed)?;
     let mut text = salt.to_owned();
-    push_checksum(&mut text, &key_schedule(key_from_password(password)), exchange, ENCRYPTIONS);
+    push_checksum(&mut text, &key_schedule(key_from_password(password)), exchange, ITERATIONS);
     Ok(text)
 }
 
 /// Encrypts a zero block `encryptions` times and appends the result.
-fn push_checksum(text: &mut String, round_keys: &[u64; 16], exchange: u64, encryptions: u32) {
-    let block = (0..encryptions).fold(0, |block, _| encrypt(block, round_keys, exchange));
+fn push_checksum(text: &mut String, round_keys: &[u64; 16], swap_mask: u64, encryptions: u32) {
+    let block = (0..encryptions).fold(0, |block, _| encrypt(block, round_keys, swap_mask));
     text.extend((0..10).map(|index| crypt64::digit(block >> (58 - 6 * index))));
     // The last digit encodes the remaining four bits.
     text.push(crypt64::digit(block << 2));
@@ -173,19 +173,19 @@ fn key_schedule(key: u64) -> [u64; 16] {
 }
 
 /// Encrypts one block with DES, using the salted expansion.
-fn encrypt(block: u64, round_keys: &[u64; 16], exchange: u64) -> u64 {
+fn encrypt(block: u64, round_keys: &[u64; 16], swap_mask: u64) -> u64 {
     let permuted = permute(block, 64, &INITIAL_PERMUTATION);
     let (left, right) =
         round_keys.iter().fold((permuted >> 32, permuted & 0xffff_ffff), |(left, right), &key| {
-            (right, left ^ round_function(right, key, exchange))
+            (right, left ^ round_function(right, key, swap_mask))
         });
     permute((right << 32) | left, 64, &FINAL_PERMUTATION)
 }
 
-fn round_function(half: u64, key: u64, exchange: u64) -> u64 {
+fn round_function(half: u64, key: u64, swap_mask: u64) -> u64 {
     let expanded = permute(half, 32, &EXPANSION);
-    let differing = ((expanded >> 24) ^ expanded) & exchange;
-    let mixed = expanded ^ differing ^ (differing << 24) ^ key;
+    let swap_bits = ((expanded >> 24) ^ expanded) & swap_mask;
+    let mixed = expanded ^ swap_bits ^ (swap_bits << 24) ^ key;
     let selected = S_BOXES
         .iter()
         .enumerate()

@@ -9,7 +9,7 @@ const SALT_LENGTH: usize = 8;
 const CHECKSUM_LENGTH: usize = 22;
 /// Allowed values for log2 of the round count. The maximum, 2^20 rounds, roughly matches the other schemes' limit.
 const EXPONENTS: std::ops::RangeInclusive<u8> = 7..=20;
-const ORDER: [&[usize]; 6] = [&[2, 1, 0], &[5, 4, 3], &[8, 7, 6], &[11, 10, 9], &[14, 13, 12], &[15]];
+const DIGEST_ORDER: [&[usize]; 6] = [&[2, 1, 0], &[5, 4, 3], &[8, 7, 6], &[11, 10, 9], &[14, 13, 12], &[15]];
 
 pub(super) fn recognizes(stored: &str) -> bool {
     MARKERS.iter().any(|marker| stored.starts_with(marker))
@@ -35,6 +35,6 @@ pub(super) fn hash_with_stored_params(stored: &str, password: &[u8]) -> Result<S
         digest = Md5::new().chain_update(digest).chain_update(password).finalize();
     }
     let mut text = settings.to_owned();
-    crypt64::push_permuted(&mut text, &digest, &ORDER);
+    crypt64::push_permuted(&mut text, &digest, &DIGEST_ORDER);
     Ok(text)
 }

@@ -19,10 +19,10 @@ pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<Str
     let rounds = parse_rounds(rounds)?;
     let (salt, _) = split_salt(rest, SALT_MAX, CHECKSUM_LENGTH)?;
 
-    let keyed = Hmac::<Sha1>::new_from_slice(password).map_err(|_| UnusableHash::Malformed)?;
-    let mut digest = keyed.clone().chain_update(format!("{salt}{MARKER}{rounds}")).finalize().into_bytes();
+    let mac = Hmac::<Sha1>::new_from_slice(password).map_err(|_| UnusableHash::Malformed)?;
+    let mut digest = mac.clone().chain_update(format!("{salt}{MARKER}{rounds}")).finalize().into_bytes();
     for _ in 1..rounds {
-        digest = keyed.clone().chain_update(digest).finalize().into_bytes();
+        digest = mac.clone().chain_update(digest).finalize().into_bytes();
     }
     let mut text = format!("{MARKER}{rounds}${salt}$");
     crypt64::push_permuted(&mut text, &digest, &DIGEST_ORDER);

@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn io_errors_are_classified() {
         let certificate = |error| io::Error::other(rustls::Error::InvalidCertificate(error));
-        let other_name = CertificateError::NotValidForNameContext {
+        let name_mismatch = CertificateError::NotValidForNameContext {
             expected: "a.example".try_into().unwrap(),
             presented: vec!["DnsName(\"b.example\")".to_owned()],
         };
@@ -81,6 +81,6 @@ mod tests {
             assert_eq!(io_cause(&error).code(), code, "{error}");
         }
         let names = vec!["b.example".to_owned()];
-        assert_eq!(io_cause(&certificate(other_name)), FailureCause::CertificateNameMismatch(names));
+        assert_eq!(io_cause(&certificate(name_mismatch)), FailureCause::CertificateNameMismatch(names));
     }
 }

@@ -39,7 +39,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
 /// Maximum number of groups per user for policy evaluation, including nested groups.
 const GROUPS_MAX: usize = 5000;
 /// Active Directory's maximum page size.
-const PAGE_MAX: i32 = 1000;
+const PAGE_SIZE_MAX: i32 = 1000;
 /// Requests no attributes (RFC 4511, 4.5.1.8).
 const NO_ATTRIBUTE: &str = "1.1";
 const ANY_ENTRY: &str = "(objectClass=*)";
@@ -68,8 +68,8 @@ impl LdapResolver {
     ) -> Result<Self, ResolverError> {
         let config = LdapConfig::read(definition).map_err(|error| definition.misconfigured(error))?;
         // Run on a blocking thread, because loading the system trust store reads many files.
-        let preparing = tokio::task::spawn_blocking(move || Servers::new(config, backoff));
-        let problem = match preparing.await {
+        let setup_task = tokio::task::spawn_blocking(move || Servers::new(config, backoff));
+        let problem = match setup_task.await {
             Ok(Ok(servers)) => {
                 return Ok(Self { servers: Arc::new(servers), warned_multiple_ids: AtomicBool::new(false) });
             }
@@ -192,8 +192,8 @@ impl LdapResolver {
         attributes.insert("userid".to_owned(), uid.clone());
         let account = match config.has_account_status {
             true => account_status::status(
-                entry.first_value(account_status::FLAGS).as_deref(),
-                entry.first_value(account_status::EXPIRES).as_deref(),
+                entry.first_value(account_status::FLAGS_ATTR).as_deref(),
+                entry.first_value(account_status::EXPIRES_ATTR).as_deref(),
             ),
             false => AccountStatus::ENABLED,
         };
@@ -300,7 +300,11 @@ impl LdapResolver {
         let query = self.query(&config.base, Scope::Subtree, filter);
         let query = Query { timeout: config.response_timeout, attributes: config.base_attributes(), ..query };
         // The page size is a quarter of the size limit, as in LinOTP.
-        let page = if config.size_limit == 0 { PAGE_MAX } else { (config.size_limit / 4).clamp(1, PAGE_MAX) };
+        let page = if config.size_limit == 0 {
+            PAGE_SIZE_MAX
+        } else {
+            (config.size_limit / 4).clamp(1, PAGE_SIZE_MAX)
+        };
         let mut connection = self.servers.connect().await?;
         let found = search::all(&mut connection.ldap, &query, page).await?;
         if found.truncated {
@@ -352,11 +356,11 @@ fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String
     let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
     let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
     // If the account status flags cannot be read, disabled accounts could log in.
-    let named =
-        named.chain(config.filters.active_directory.then_some((account_status::FLAGS, "disabled accounts")));
-    let is_seen = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());
+    let named = named
+        .chain(config.filters.active_directory.then_some((account_status::FLAGS_ATTR, "disabled accounts")));
+    let is_present = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());
     let missing: Vec<String> = named
-        .filter(|(attribute, _)| !is_seen(attribute))
+        .filter(|(attribute, _)| !is_present(attribute))
         .map(|(attribute, used)| format!("{attribute} ({used})"))
         .collect();
     if missing.is_empty() {

@@ -79,13 +79,13 @@ impl UserIdResolver for ManagedResolver {
                 return Ok(PasswordVerdict::Mismatch);
             };
             let (users, submitted) = (self.users.clone(), submitted.clone());
-            let checking = tokio::task::spawn_blocking(move || match users.get(index) {
+            let verify_task = tokio::task::spawn_blocking(move || match users.get(index) {
                 Some(user) if !user.password.is_empty() => {
                     check_database_password(&user.password, submitted.expose().as_bytes())
                 }
                 Some(_) | None => PasswordVerdict::Mismatch,
             });
-            Ok(checking.await.unwrap_or(PasswordVerdict::Unusable(UnusableHash::Malformed)))
+            Ok(verify_task.await.unwrap_or(PasswordVerdict::Unusable(UnusableHash::Malformed)))
         })
     }
 

@@ -74,7 +74,7 @@ impl PasswdResolver {
             current: ArcSwap::from_pointee(snapshot),
             timer: CheckTimer::default(),
             opened: Instant::now(),
-            refreshing: Mutex::new(()),
+            refresh_lock: Mutex::new(()),
         };
         Self { store: Arc::new(file_state) }
     }
@@ -203,7 +203,8 @@ impl UserIdResolver for PasswdResolver {
                 problems.push(format!("invalid lines: {count}, starting at line {line} ({reason})"));
             }
             if table.ambiguous_logins() > 0 {
-                problems.push(format!("duplicate logins (these cannot log in): {}", table.ambiguous_logins()));
+                problems
+                    .push(format!("duplicate logins (these cannot log in): {}", table.ambiguous_logins()));
             }
             Ok(if problems.is_empty() {
                 ResolverTest::Rows(rows)
@@ -225,7 +226,7 @@ struct FileState {
     timer: CheckTimer,
     opened: Instant,
     /// Held while checking the file, so that a large file is not read twice concurrently.
-    refreshing: Mutex<()>,
+    refresh_lock: Mutex<()>,
 }
 
 impl FileState {
@@ -245,7 +246,7 @@ impl FileState {
         if !self.is_file {
             return;
         }
-        let _guard = self.refreshing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.refresh_lock.lock().unwrap_or_else(PoisonError::into_inner);
         if self.current.load().is_current(&self.path) {
             return;
         }

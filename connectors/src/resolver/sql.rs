@@ -104,9 +104,9 @@ impl SqlResolver {
     ) -> Result<PasswordVerdict, DatabaseError> {
         let Some(hash) = self.password_hash(uid).await? else { return Ok(PasswordVerdict::Mismatch) };
         let password = password.clone();
-        let checking =
+        let verify_task =
             tokio::task::spawn_blocking(move || check_database_password(&hash, password.expose().as_bytes()));
-        let verdict = checking.await.unwrap_or(PasswordVerdict::Unusable(UnusableHash::Malformed));
+        let verdict = verify_task.await.unwrap_or(PasswordVerdict::Unusable(UnusableHash::Malformed));
         if let PasswordVerdict::Unusable(reason) = verdict {
             tracing::warn!(
                 resolver.name = %self.database.config.name,

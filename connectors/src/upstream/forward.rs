@@ -13,7 +13,7 @@ use crate::tls::{Trust, TrustError};
 use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
 
 /// Maximum reply size in bytes.
-const REPLY_MAX: usize = 64 * 1024;
+const REPLY_BYTES_MAX: usize = 64 * 1024;
 
 /// Forwarding failed. The messages contain no passwords or secrets.
 #[derive(Debug, thiserror::Error)]
@@ -219,7 +219,7 @@ async fn read(mut response: reqwest::Response) -> Result<String, ForwardError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| transfer_error(&error))? {
         body.extend_from_slice(&chunk);
-        if body.len() > REPLY_MAX {
+        if body.len() > REPLY_BYTES_MAX {
             return Err(ForwardError::Reply);
         }
     }

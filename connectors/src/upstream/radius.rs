@@ -103,22 +103,22 @@ async fn authenticate_at(
     let secret = server.secret.expose().as_bytes();
     let packet = Zeroizing::new(encode(identifier, &authenticator, secret, request)?);
     let pending = PendingRequest { identifier, authenticator: &authenticator, secret };
-    let policy = SignaturePolicy { server, signers: &state.signers, has_refused: AtomicBool::new(false) };
-    let is_only = addresses.len() == 1;
+    let policy = SignaturePolicy { server, signers: &state.signers, saw_unsigned: AtomicBool::new(false) };
+    let is_only_address = addresses.len() == 1;
     let named = addresses.into_iter().map(|address| {
         let name: ServerKey = state.health.key(address.to_string(), Some(server.secret));
         (name, address)
     });
     let addresses = state.health.sort_by_health(named.collect());
     let attempts = addresses.iter().map(|(name, address)| {
-        (name, RETRY_INTERVAL, exchange(*address, &packet, &pending, &policy, (deadline, is_only)))
+        (name, RETRY_INTERVAL, exchange(*address, &packet, &pending, &policy, (deadline, is_only_address)))
     });
     if let Some(Some(reply)) =
         state.health.query(attempts.collect(), request.state.is_some(), Option::is_some).await
     {
         return Ok(Outcome::Reply(reply));
     }
-    Ok(if policy.has_refused.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::NoResponse })
+    Ok(if policy.saw_unsigned.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::NoResponse })
 }
 
 /// Sends the request to one address, retransmitting until the deadline. A closed port fails immediately, unless there
@@ -149,7 +149,7 @@ async fn exchange(
 struct SignaturePolicy<'a> {
     server: &'a Server<'a>,
     signers: &'a SigningServers,
-    has_refused: AtomicBool,
+    saw_unsigned: AtomicBool,
 }
 
 impl SignaturePolicy<'_> {
@@ -162,7 +162,7 @@ impl SignaturePolicy<'_> {
         if !self.server.must_sign && !self.signers.contains(self.server) {
             return true;
         }
-        if !self.has_refused.swap(true, Ordering::Relaxed) {
+        if !self.saw_unsigned.swap(true, Ordering::Relaxed) {
             let Server { host, port, .. } = *self.server;
             tracing::warn!(
                 server = %format_args!("{host}:{port}"),

@@ -19,11 +19,11 @@ use crate::upstream_health::{ServerHealth, ServerReply};
 /// Delay before the next server is also tried. A server waits up to one second for its peers.
 const HEDGE_DELAY: Duration = Duration::from_millis(1500);
 /// Maximum reply size in bytes. A typical reply is about 300 bytes.
-const REPLY_MAX: usize = 8 * 1024;
+const REPLY_BYTES_MAX: usize = 8 * 1024;
 /// Nonce length before hex encoding. Old servers accept at most 32 characters.
 const NONCE_BYTES: usize = 16;
 /// Maximum length of a status. The longest one in the protocol has 21 characters.
-const STATUS_MAX: usize = 40;
+const STATUS_LEN_MAX: usize = 40;
 
 /// A request's parameters and the server's reply.
 #[derive(Debug)]
@@ -149,7 +149,7 @@ fn inconclusive_error(server: &str, body: &str) -> YubicoError {
         "OK" | "BAD_OTP" | "REPLAYED_OTP" => YubicoError::Unsigned(server.to_owned()),
         _ => {
             let is_plain = |ch: &char| ch.is_ascii_alphanumeric() || matches!(ch, '_' | ' ');
-            let status = status.chars().filter(is_plain).take(STATUS_MAX).collect();
+            let status = status.chars().filter(is_plain).take(STATUS_LEN_MAX).collect();
             YubicoError::Undecided(server.to_owned(), status)
         }
     }
@@ -162,7 +162,7 @@ async fn read(mut response: reqwest::Response) -> Result<String, YubicoError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|_| YubicoError::NoResponse)? {
         body.extend_from_slice(&chunk);
-        if body.len() > REPLY_MAX {
+        if body.len() > REPLY_BYTES_MAX {
             return Err(YubicoError::Reply);
         }
     }

@@ -7,14 +7,14 @@ use std::time::Duration;
 use tokio::task::spawn_blocking;
 use tokio::time::{advance, pause};
 
-use super::support::HANG_GUARD;
+use super::support::TEST_TIMEOUT;
 
 /// How far the clock advances per step. All tasks get a chance to run between steps.
 const STEP: Duration = Duration::from_millis(10);
 /// Minimum real time per step of [`Clock::run`]. Longer than a step, so that the system clock is always ahead.
-const SLOW: Duration = Duration::from_millis(12);
+const SLOW_TICK: Duration = Duration::from_millis(12);
 /// Minimum real time per step of [`Clock::skip`].
-const FAST: Duration = Duration::from_millis(1);
+const FAST_TICK: Duration = Duration::from_millis(1);
 
 /// Stops tokio's clock. Requires a single-threaded runtime.
 ///
@@ -27,7 +27,7 @@ impl Clock {
     pub(crate) fn stop() -> Self {
         pause();
         let (sender, receiver) = channel();
-        spawn_blocking(move || receiver.recv_timeout(HANG_GUARD));
+        spawn_blocking(move || receiver.recv_timeout(TEST_TIMEOUT));
         Self(sender)
     }
 
@@ -39,10 +39,10 @@ impl Clock {
     /// Like [`Self::run`], but pauses the clock whenever `condition` returns false.
     pub(crate) fn run_while<F: Future>(
         &self,
-        runs: impl Fn() -> bool,
+        condition: impl Fn() -> bool,
         work: F,
     ) -> impl Future<Output = F::Output> {
-        step_during(Box::pin(work), SLOW, runs)
+        step_during(Box::pin(work), SLOW_TICK, condition)
     }
 
     /// Fast-forwards the clock until `work` is done. Any server that needs to respond must run on the test's runtime.
@@ -53,10 +53,10 @@ impl Clock {
     /// Like [`Self::skip`], but pauses the clock while `condition` is false, giving external servers time to respond.
     pub(crate) fn skip_while<F: Future>(
         &self,
-        runs: impl Fn() -> bool,
+        condition: impl Fn() -> bool,
         work: F,
     ) -> impl Future<Output = F::Output> {
-        step_during(Box::pin(work), FAST, runs)
+        step_during(Box::pin(work), FAST_TICK, condition)
     }
 }
 
@@ -69,16 +69,20 @@ impl Drop for Clock {
 }
 
 #[expect(clippy::disallowed_methods, reason = "real time passes on a thread of the blocking pool")]
-async fn step_during<F: Future>(mut work: Pin<Box<F>>, real: Duration, runs: impl Fn() -> bool) -> F::Output {
+async fn step_during<F: Future>(
+    mut work: Pin<Box<F>>,
+    tick: Duration,
+    condition: impl Fn() -> bool,
+) -> F::Output {
     let started = std::time::Instant::now();
     loop {
         tokio::select! {
             biased;
             output = &mut work => return output,
-            _ = spawn_blocking(move || std::thread::sleep(real)) => {}
+            _ = spawn_blocking(move || std::thread::sleep(tick)) => {}
         }
-        assert!(started.elapsed() < HANG_GUARD, "the test timed out");
-        if runs() {
+        assert!(started.elapsed() < TEST_TIMEOUT, "the test timed out");
+        if condition() {
             advance(STEP).await;
         }
     }

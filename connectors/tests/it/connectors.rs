@@ -38,7 +38,7 @@ async fn user_id(connectors: &Connectors, resolver: &ResolverRef, login: &str) -
 }
 
 #[tokio::test]
-async fn questions_about_users_are_answered_by_the_resolver() {
+async fn user_lookups_go_to_the_resolver() {
     let (_dir, connectors) = connectors(&[("users", "alice:abJnggxhB/yWI:7:1:\n")]);
     let files = resolver(ResolverKind::Passwd, Some("%(here)s/users"));
     assert_eq!(user_id(&connectors, &files, "alice").await.as_deref(), Some("7"));

@@ -10,7 +10,7 @@ pub(crate) const PASSWORD: &str = "correct horse battery staple!";
 /// The OTP of user `max`.
 pub(crate) const OTP: &str = "287082";
 /// A server that is not listening after this long is considered hung.
-const HANG_GUARD: Duration = Duration::from_secs(120);
+const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// `hans` has a password for NAS `otp`, and `max` has an OTP. `eva` always gets a challenge, whose answer is 4711.
 fn configuration(dir: &Path, port: u16) -> String {
@@ -117,9 +117,9 @@ impl FreeRadius {
             .unwrap();
         let mut server = Self { process, port, _dir: dir };
         let start = Instant::now();
-        while !is_taken(port) {
+        while !is_port_in_use(port) {
             assert_eq!(server.process.try_wait().unwrap(), None, "FreeRADIUS has exited");
-            assert!(start.elapsed() < HANG_GUARD, "FreeRADIUS is not listening");
+            assert!(start.elapsed() < TEST_TIMEOUT, "FreeRADIUS is not listening");
             std::thread::yield_now();
         }
         server
@@ -127,7 +127,7 @@ impl FreeRadius {
 }
 
 /// Returns true if the UDP port is in use. Avoids a trial bind, which could steal the port from the server.
-fn is_taken(port: u16) -> bool {
+fn is_port_in_use(port: u16) -> bool {
     let sockets = std::fs::read_to_string("/proc/net/udp").unwrap();
     let end = format!(":{port:04X}");
     sockets.lines().any(|line| line.split_whitespace().nth(1).is_some_and(|local| local.ends_with(&end)))

@@ -22,7 +22,7 @@ struct Counts {
     /// The 1-based sequence number of the newest connection.
     newest: AtomicUsize,
     /// The sequence number of the newest connection on which a packet was dropped.
-    newest_with_loss: AtomicUsize,
+    last_stalled: AtomicUsize,
     /// Number of packets currently being delayed.
     delayed: AtomicUsize,
 }
@@ -43,7 +43,7 @@ impl FaultyProxy {
         Self::with_faults(server, NO_FAULTS).await
     }
 
-    pub(crate) async fn with_faults(server: u16, answers: ResponseFaults) -> Self {
+    pub(crate) async fn with_faults(server: u16, faults: ResponseFaults) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let counts = Arc::new(Counts::default());
@@ -55,7 +55,7 @@ impl FaultyProxy {
                 let server = TcpStream::connect(("127.0.0.1", server)).await.unwrap();
                 let (from_server, to_server) = server.into_split();
                 tokio::spawn(forward(from_client, to_server, NO_FAULTS, number, Arc::clone(&shared)));
-                tokio::spawn(forward(from_server, to_client, answers, number, Arc::clone(&shared)));
+                tokio::spawn(forward(from_server, to_client, faults, number, Arc::clone(&shared)));
             }
         });
         Self { address, counts }
@@ -77,8 +77,8 @@ impl FaultyProxy {
 
     /// Returns true if the newest connection has lost a packet, so its client will never get a response.
     pub(crate) fn is_stalled(&self) -> bool {
-        let lossy = self.counts.newest_with_loss.load(Ordering::Relaxed);
-        lossy > 0 && lossy == self.counts.newest.load(Ordering::Relaxed)
+        let stalled = self.counts.last_stalled.load(Ordering::Relaxed);
+        stalled > 0 && stalled == self.counts.newest.load(Ordering::Relaxed)
     }
 }
 
@@ -89,8 +89,8 @@ async fn forward(
     number: usize,
     counts: Arc<Counts>,
 ) {
-    let Counts { generation: forgotten, newest_with_loss: lossy, delayed, .. } = &*counts;
-    let initial_generation = forgotten.load(Ordering::Relaxed);
+    let Counts { generation: current_generation, last_stalled: stalled, delayed, .. } = &*counts;
+    let initial_generation = current_generation.load(Ordering::Relaxed);
     let (mut packet, mut passed) = ([0; 4096], 0);
     while let Ok(length @ 1..) = from.read(&mut packet).await {
         let data = packet.get(..length).unwrap();
@@ -100,15 +100,16 @@ async fn forward(
             tokio::time::sleep(answers.delay).await;
             delayed.fetch_sub(1, Ordering::Relaxed);
         }
-        let passes = forgotten.load(Ordering::Relaxed) == initial_generation && passed < answers.count;
+        let passes =
+            current_generation.load(Ordering::Relaxed) == initial_generation && passed < answers.count;
         if !passes {
-            lossy.fetch_max(number, Ordering::Relaxed);
+            stalled.fetch_max(number, Ordering::Relaxed);
         } else if to.write_all(data).await.is_err() {
             return;
         }
         passed += 1;
     }
-    if forgotten.load(Ordering::Relaxed) != initial_generation {
+    if current_generation.load(Ordering::Relaxed) != initial_generation {
         // Stay open, so that the peer does not see the connection close.
         std::future::pending::<()>().await;
     }

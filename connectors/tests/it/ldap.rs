@@ -8,14 +8,14 @@ use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
 use super::log::Log;
-use super::slapd::{SERVICE, Slapd, has_ipv6, parameters};
+use super::slapd::{SERVICE_ACCOUNT, Slapd, has_ipv6, parameters};
 use super::support::{TestResolver, UnresponsiveServer, mock_server, resolver};
 
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
 /// Builds a resolver without TLS, with the given parameter overrides.
-pub(crate) fn ldap_resolver(uris: &str, changes: Pairs<'_>) -> TestResolver {
-    TestResolver::new(resolver(ResolverKind::Ldap, &parameters(uris, changes)))
+pub(crate) fn ldap_resolver(uris: &str, overrides: Pairs<'_>) -> TestResolver {
+    TestResolver::new(resolver(ResolverKind::Ldap, &parameters(uris, overrides)))
 }
 
 pub(crate) fn uri(port: u16) -> String {
@@ -145,8 +145,8 @@ async fn fails_over_only_if_a_server_is_unreachable() {
 
     // An empty password is rejected without contacting the server.
     let unresponsive = UnresponsiveServer::new();
-    let unqueried = ldap_resolver(&uri(unresponsive.port()), &[("UIDTYPE", "DN")]);
-    assert_eq!(unqueried.accepts_id(alice, "").await, Ok(false));
+    let dn_resolver = ldap_resolver(&uri(unresponsive.port()), &[("UIDTYPE", "DN")]);
+    assert_eq!(dn_resolver.accepts_id(alice, "").await, Ok(false));
     assert!(!unresponsive.was_contacted());
 }
 
@@ -208,21 +208,21 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
     let _clock = Clock::stop();
     let (slapd, plain) = (Slapd::start(0, 1, true), Slapd::start(0, 1, false));
     let (ldap, ldaps) = (uri(slapd.port), format!("ldaps://localhost:{}", slapd.tls_port));
-    let not_accepted = Some("certificate was rejected");
+    let cert_error = Some("certificate was rejected");
     let by_address = if has_ipv6() { format!("ldaps://[::1]:{}", slapd.tls_port) } else { ldaps.clone() };
     for (uri, start_tls, has_ca, verifies, problem) in [
         (&ldap, "False", false, "False", None),
         (&ldap, "True", false, "False", None),
-        (&ldap, "True", false, "True", not_accepted),
+        (&ldap, "True", false, "True", cert_error),
         (&ldap, "True", true, "False", None),
         (&ldap, "True", true, "True", None),
         (&ldaps, "False", false, "False", None),
-        (&ldaps, "False", false, "True", not_accepted),
+        (&ldaps, "False", false, "True", cert_error),
         (&ldaps, "False", true, "False", None),
         (&ldaps, "True", true, "True", None),
         (&by_address, "False", true, "True", None),
         (&by_address, "False", false, "False", None),
-        (&by_address, "False", false, "True", not_accepted),
+        (&by_address, "False", false, "True", cert_error),
         (&uri(plain.port), "True", true, "True", Some("the server rejected StartTLS")),
         (&uri(plain.port), "True", true, "False", Some("the server rejected StartTLS")),
     ] {
@@ -263,24 +263,24 @@ async fn lists_are_paged_and_tests_respect_the_size_limit() {
 async fn errors_give_the_cause_without_the_password() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let here = uri(slapd.port);
+    let server_uri = uri(slapd.port);
     let unreachable = uri(free_ports(1));
     let cases: [(&str, Pairs<'_>, &str); 9] = [
-        (&here, &[("BINDPW", "geheim-falsch")], "invalidCredentials"),
-        (&here, &[("LDAPBASE", "dc=other")], "noSuchObject"),
+        (&server_uri, &[("BINDPW", "geheim-falsch")], "invalidCredentials"),
+        (&server_uri, &[("LDAPBASE", "dc=other")], "noSuchObject"),
         (&unreachable, &[], "refused"),
-        (&here, &[("LDAPURI", "http://x")], "'http://x' is not an LDAP URI"),
-        (&here, &[("LDAPFILTER", "(uid=%s")], "is not a valid LDAP filter"),
-        (&here, &[("LDAPFILTER", "(uid=x)")], "the login placeholder %s is missing"),
-        (&here, &[("USERINFO", "{uid}")], "a JSON object such as"),
-        (&here, &[("BINDPW", "")], "requires BINDPW"),
-        (&here, &[("CACERTIFICATE", "x"), ("EnforceTLS", "True")], "PEM"),
+        (&server_uri, &[("LDAPURI", "http://x")], "'http://x' is not an LDAP URI"),
+        (&server_uri, &[("LDAPFILTER", "(uid=%s")], "is not a valid LDAP filter"),
+        (&server_uri, &[("LDAPFILTER", "(uid=x)")], "the login placeholder %s is missing"),
+        (&server_uri, &[("USERINFO", "{uid}")], "a JSON object such as"),
+        (&server_uri, &[("BINDPW", "")], "requires BINDPW"),
+        (&server_uri, &[("CACERTIFICATE", "x"), ("EnforceTLS", "True")], "PEM"),
     ];
     for (uris, changes, expected) in cases {
         let resolver = ldap_resolver(uris, changes);
         let problem = resolver.by_login("alice").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
-        assert!(!problem.contains("geheim") && !problem.contains(SERVICE.1), "{problem}");
+        assert!(!problem.contains("geheim") && !problem.contains(SERVICE_ACCOUNT.1), "{problem}");
         let Answer::ResolverFailed(tested) = resolver.test().await else { panic!("{changes:?} works") };
         let cause = match expected {
             "invalidCredentials" | "requires BINDPW" => "credentials_refused",
@@ -300,10 +300,10 @@ const BIND_SUCCESS: &[u8] = b"\x30\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x
 const ENTRY: &[u8] = b"\x30\x2e\x02\x01\x02\x64\x29\x04\x05uid=a\x30\x20\x30\x0a\x04\x03uid\x31\x03\x04\x01a\
     \x30\x12\x04\x09entryUUID\x31\x05\x04\x03abc";
 /// `SearchResultDone`.
-const DONE: &[u8] = b"\x30\x0c\x02\x01\x02\x65\x07\x0a\x01\x00\x04\x00\x04\x00";
+const SEARCH_DONE: &[u8] = b"\x30\x0c\x02\x01\x02\x65\x07\x0a\x01\x00\x04\x00\x04\x00";
 
 /// Starts a server that accepts the service account's bind and replies to the first search by repeating `answer`.
-fn scripted_server(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
+fn scripted_server(answer: &'static [u8], repeats: usize, end: &'static [u8]) -> u16 {
     mock_server(move |mut stream| {
         let mut request = [0; 4096];
         let _ = stream.read(&mut request);
@@ -311,7 +311,7 @@ fn scripted_server(answer: &'static [u8], times: usize, end: &'static [u8]) -> u
         let _ = stream.read(&mut request);
         let block = answer.repeat(100);
         // The client closes the connection when it reaches its limit.
-        let sent = (0..times / 100).try_for_each(|_| stream.write_all(&block));
+        let sent = (0..repeats / 100).try_for_each(|_| stream.write_all(&block));
         let _ = sent.and_then(|()| stream.write_all(end));
         let _ = stream.read(&mut request);
     })
@@ -329,12 +329,12 @@ async fn malformed_responses_fail_cleanly() {
         (b"\x30\x05\x02\x01\x02\x7f\x00", 100, ""),
     ];
     for (answer, times, expected) in answers {
-        let resolver = ldap_resolver(&uri(scripted_server(answer, times, DONE)), &[]);
+        let resolver = ldap_resolver(&uri(scripted_server(answer, times, SEARCH_DONE)), &[]);
         let problem = resolver.by_login("a").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
     }
     // The same number of entries is accepted in a user listing.
-    let resolver = ldap_resolver(&uri(scripted_server(ENTRY, 100_000, DONE)), &[]);
+    let resolver = ldap_resolver(&uri(scripted_server(ENTRY, 100_000, SEARCH_DONE)), &[]);
     assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000);
 }
 

@@ -196,13 +196,13 @@ fn active_directory(supports_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     (port, searches)
 }
 
-fn serve(mut stream: TcpStream, saved: &Mutex<Vec<Vec<u8>>>, supports_groups: bool) {
+fn serve(mut stream: TcpStream, search_log: &Mutex<Vec<Vec<u8>>>, supports_groups: bool) {
     let done: &[u8] = &[0x0a, 1, 0, 4, 0, 4, 0];
     while let Some((number, operation)) = message(&mut stream) {
         let answers = match operation.first() {
             Some(&BIND) => vec![tlv(0x61, done)],
             Some(&SEARCH) if operation.windows(IN_CHAIN_OID.len()).any(|part| part == IN_CHAIN_OID) => {
-                saved.lock().unwrap().push(operation);
+                search_log.lock().unwrap().push(operation);
                 let group = |name: &str| entry(&format!("CN={name},OU=Groups,DC=corp,DC=example"), &[]);
                 if supports_groups { vec![group("Sales"), group("All"), tlv(0x65, done)] } else { Vec::new() }
             }
@@ -238,9 +238,9 @@ async fn slow_group_search_does_not_block_the_server() {
     let has_searches = |count| searches.lock().unwrap().len() >= count;
     assert!(clock.skip_while(|| has_searches(1), resolver.by_login("bob")).await.is_err());
     // Run concurrently, so that no successful response resets the timeout count.
-    let three =
+    let lookups =
         futures::future::join3(resolver.by_login("bob"), resolver.by_login("bob"), resolver.by_login("bob"));
-    let timed_out = clock.skip_while(|| has_searches(4), three).await;
+    let timed_out = clock.skip_while(|| has_searches(4), lookups).await;
     assert!(timed_out.0.is_err() && timed_out.1.is_err() && timed_out.2.is_err(), "{timed_out:?}");
     assert_eq!(searches.lock().unwrap().len(), 4);
     assert_eq!(resolver.connectors.status().blocked_servers, 0);

@@ -12,7 +12,7 @@ use tessera_connectors::resolver::{
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::user::UserId;
 
-use super::support::HANG_GUARD;
+use super::support::TEST_TIMEOUT;
 
 /// Hashes from `openssl passwd -1 -salt abcdefgh`, `-5 -salt saltsalt` and `crypt(3)`; the password is `password`.
 const USERS: &str = "\
@@ -219,7 +219,7 @@ async fn all_kinds_of_file_changes_are_detected() {
 async fn file_is_reloaded_automatically() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     fs::write(dir.path().join("users"), "bob:x:2:1:\n").unwrap();
-    let deadline = Instant::now() + HANG_GUARD;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while uid_of(&resolver, "bob").await.is_none() {
         assert!(Instant::now() < deadline, "the change was never noticed");
         tokio::task::yield_now().await;

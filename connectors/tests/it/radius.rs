@@ -47,8 +47,8 @@ async fn freeradius_accepts_rejects_and_challenges() {
     let unresponsive = vec![server(free_ports(1), SECRET, false), server(radius.port, SECRET, false)];
     // With two servers, the second is tried after 1.8 s.
     let start = Instant::now();
-    let first_has_time = || start.elapsed() < Duration::from_millis(1900);
-    let answer = clock.skip_while(first_has_time, ask(unresponsive, "hans", PASSWORD, None)).await;
+    let is_waiting = || start.elapsed() < Duration::from_millis(1900);
+    let answer = clock.skip_while(is_waiting, ask(unresponsive, "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Accepted));
     let start = Instant::now();
     let answer = clock.skip(ask(vec![server(radius.port, "another", false)], "hans", PASSWORD, None)).await;
@@ -59,8 +59,8 @@ async fn freeradius_accepts_rejects_and_challenges() {
     let several = (0..4).map(|_| server(radius.port, SECRET, false)).collect();
     // With four servers, the next one is tried after 1.2 s.
     let start = Instant::now();
-    let first_has_time = || start.elapsed() < Duration::from_millis(1300);
-    let answer = clock.skip_while(first_has_time, ask(several, "hans", "wrong", None)).await;
+    let is_waiting = || start.elapsed() < Duration::from_millis(1300);
+    let answer = clock.skip_while(is_waiting, ask(several, "hans", "wrong", None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Rejected));
 
     let Answer::Unavailable(text) = ask(right(), "hans", &"x".repeat(129), None).await else {

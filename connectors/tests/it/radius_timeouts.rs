@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 
 use super::clock::Clock;
 use super::radius::{question, server};
-use super::support::{HANG_GUARD, keyring};
+use super::support::{TEST_TIMEOUT, keyring};
 use super::unsigned_radius::reply;
 
 const SECRET: &str = "geheim";
@@ -77,7 +77,7 @@ async fn late_accept_overrides_early_reject() {
 async fn server_is_marked_down_even_if_clients_disconnect() {
     let (_socket, server) = unresponsive_server().await;
     let (connectors, keys, question) = (Connectors::new(PathBuf::new()), keyring(), login(&[&server]));
-    let deadline = Instant::now() + HANG_GUARD;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while connectors.status().blocked_servers == 0 {
         assert!(Instant::now() < deadline, "the server was never marked as down");
         let _ = timeout(Duration::from_millis(100), connectors.answer(&question, &keys)).await;
@@ -98,13 +98,14 @@ async fn down_server_is_still_tried() {
         assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
     }
     assert_eq!(connectors.status().blocked_servers, 1);
-    let waited = async |question| {
+    let time_to_fail = async |question| {
         // Measure on the test clock rather than the system clock.
         let started = Instant::now();
         assert!(matches!(connectors.answer(question, &keys).await, Answer::Unavailable(_)));
         started.elapsed()
     };
-    let (short_wait, fully) = wait_for_timeouts(&clock, join(waited(&wrong), waited(&right))).await;
+    let (short_wait, fully) =
+        wait_for_timeouts(&clock, join(time_to_fail(&wrong), time_to_fail(&right))).await;
     assert!(short_wait < TIMEOUT && fully >= TIMEOUT, "{short_wait:?} {fully:?}");
 
     let mut request = [0; 4096];

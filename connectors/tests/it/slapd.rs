@@ -11,7 +11,7 @@ use tessera_test_ports::free_ports;
 use super::support::{ServerProcess, require};
 
 /// The service account and its password.
-pub(crate) const SERVICE: (&str, &str) = ("cn=otp,dc=example", "dienst");
+pub(crate) const SERVICE_ACCOUNT: (&str, &str) = ("cn=otp,dc=example", "dienst");
 
 /// The directory's root DN and password.
 pub(crate) const ROOT: (&str, &str) = ("cn=root,dc=example", "wurzel");
@@ -62,8 +62,8 @@ pub(crate) fn parameters(uris: &str, changes: &[(&str, &str)]) -> BTreeMap<Strin
     let mut parameters: BTreeMap<String, String> = [
         ("LDAPURI", uris),
         ("LDAPBASE", "dc=example"),
-        ("BINDDN", SERVICE.0),
-        ("BINDPW", SERVICE.1),
+        ("BINDDN", SERVICE_ACCOUNT.0),
+        ("BINDPW", SERVICE_ACCOUNT.1),
         ("LOGINNAMEATTRIBUTE", "uid"),
         ("LDAPFILTER", "(&(uid=%s)(objectClass=inetOrgPerson))"),
         ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
@@ -94,7 +94,7 @@ fn build_ldif(users: usize, referral: u16) -> String {
          userPassword: alice-password\n\n\
          dn: uid=bob,dc=example\nobjectClass: inetOrgPerson\nuid: bob\ncn:: QsO2Yg==\nsn: Brown\n\
          mail: bob@example.com\nuserPassword: bob-password\n\n",
-        SERVICE.1
+        SERVICE_ACCOUNT.1
     );
     for number in 0..REFERRALS {
         write!(

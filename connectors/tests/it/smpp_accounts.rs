@@ -158,14 +158,14 @@ async fn busy_smsc_is_skipped_but_not_blocked() {
         [0, 0, QUEUE_FULL],
         [0, 0, THROTTLED],
     ];
-    let sending = busy.map(async |statuses| {
+    let sends = busy.map(async |statuses| {
         let ((busy, _), (spare, smsc)) = (MockSmsc::start(statuses).await, MockSmsc::start([0; 3]).await);
         let node = Connectors::new(PathBuf::new());
         assert_eq!(send(&node, &[&busy, &spare]).await, Ok(()), "{statuses:?}");
         assert_eq!(smsc.messages.load(Ordering::Relaxed), 1);
         assert_eq!(node.status().blocked_servers, 0, "{statuses:?}");
     });
-    clock.run(futures::future::join_all(sending)).await;
+    clock.run(futures::future::join_all(sends)).await;
 }
 
 /// The message has not been sent when the bind fails, so it is safe to try another provider.

@@ -23,7 +23,7 @@ use super::support::{TestResolver, UnresponsiveServer, mock_server, resolver};
 
 pub(crate) type Pairs<'a> = &'a [(&'a str, &'a str)];
 
-const MAP: &str = r#"{"userid": "id", "username": "login", "password": "hash", "salt": "salt", "email": "mail",
+const COLUMN_MAP: &str = r#"{"userid": "id", "username": "login", "password": "hash", "salt": "salt", "email": "mail",
     "givenname": "given name", "points": "points"}"#;
 
 /// A table whose identifiers need quoting. The password is `password`, hashed with `openssl passwd -6`, passlib and
@@ -45,7 +45,7 @@ INSERT INTO "Users" VALUES
 "#;
 
 /// Builds a resolver for the `Users` table, with the given parameter overrides.
-pub(crate) fn sql_resolver(driver: &str, port: u16, changes: Pairs<'_>) -> TestResolver {
+pub(crate) fn sql_resolver(driver: &str, port: u16, overrides: Pairs<'_>) -> TestResolver {
     let port = port.to_string();
     let mut parameters: BTreeMap<String, String> = [
         ("Driver", driver),
@@ -55,13 +55,13 @@ pub(crate) fn sql_resolver(driver: &str, port: u16, changes: Pairs<'_>) -> TestR
         ("User", ACCOUNT.0),
         ("Password", ACCOUNT.1),
         ("Table", "Users"),
-        ("Map", MAP),
+        ("Map", COLUMN_MAP),
         ("Where", "active = 1 -- whoever has left is not deleted"),
         ("Limit", "1000"),
     ]
     .map(|(name, value)| (name.to_owned(), value.to_owned()))
     .into();
-    parameters.extend(changes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+    parameters.extend(overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
     TestResolver::new(resolver(ResolverKind::Sql, &parameters))
 }
 
@@ -190,11 +190,11 @@ async fn check_config_errors(driver: &str, port: u16, cases: &[(Pairs<'_>, &str)
 }
 
 /// Checks that each column's case sensitivity is detected, and that the canonical login is returned.
-async fn check_case_sensitivity(driver: &str, port: u16, changes: Pairs<'_>, columns: &[(&str, bool)]) {
+async fn check_case_sensitivity(driver: &str, port: u16, overrides: Pairs<'_>, columns: &[(&str, bool)]) {
     for (column, ignores_case) in columns {
         let map = format!(r#"{{"userid": "id", "username": "{column}"}}"#);
         let own: Pairs<'_> = &[("Table", "spelling"), ("Map", &map), ("Where", "")];
-        let resolver = sql_resolver(driver, port, &[changes, own].concat());
+        let resolver = sql_resolver(driver, port, &[overrides, own].concat());
         let hans = resolver.by_login("Hans").await.unwrap().unwrap();
         assert_eq!((hans.login.trim_end(), hans.ignores_case), ("Hans", *ignores_case), "{driver} {column}");
         let uppercase = resolver.by_login("HANS").await.unwrap();
@@ -393,14 +393,14 @@ async fn resolves_sqlite_users() {
     let options = sqlx::sqlite::SqliteConnectOptions::new().filename(&file).create_if_missing(true);
     let mut connection = options.connect().await.unwrap();
     sqlx::raw_sql(USERS).execute(&mut connection).await.unwrap();
-    let spelling = "CREATE TABLE spelling (id int, exact text, folded text COLLATE NOCASE);
+    let create_table = "CREATE TABLE spelling (id int, exact text, folded text COLLATE NOCASE);
         INSERT INTO spelling VALUES (1, 'Hans', 'Hans');";
-    sqlx::raw_sql(spelling).execute(&mut connection).await.unwrap();
+    sqlx::raw_sql(create_table).execute(&mut connection).await.unwrap();
     let file = file.to_str().unwrap();
-    let here: Pairs<'_> = &[("Database", file), ("Password", "")];
-    check_case_sensitivity("sqlite", 0, here, &[("exact", false), ("folded", true)]).await;
-    check_users(&sql_resolver("sqlite", 0, here), "sqlite").await;
-    let local_resolver = sql_resolver("sqlite", 0, here);
+    let db_params: Pairs<'_> = &[("Database", file), ("Password", "")];
+    check_case_sensitivity("sqlite", 0, db_params, &[("exact", false), ("folded", true)]).await;
+    check_users(&sql_resolver("sqlite", 0, db_params), "sqlite").await;
+    let local_resolver = sql_resolver("sqlite", 0, db_params);
     let before = local_resolver.password_version("alice").await;
     assert_eq!(local_resolver.password_version("alice").await, before);
     sqlx::raw_sql("UPDATE users SET hash = 'x' || hash WHERE login = 'alice'")
@@ -420,14 +420,17 @@ async fn resolves_sqlite_users() {
     .await;
     // A missing column is reported but not fatal. SQLite itself would treat the name as a string literal.
     let map = r#"{"userid": "id", "username": "login", "email": "e-mail"}"#;
-    let incomplete = sql_resolver("sqlite", 0, &[here, &[("Map", map)]].concat());
+    let incomplete = sql_resolver("sqlite", 0, &[db_params, &[("Map", map)]].concat());
     assert_eq!(incomplete.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
     let Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem }) = incomplete.test().await
     else {
         panic!("expected a partial result")
     };
     assert_eq!(rows, 7);
-    assert!(problem.contains("has no column e-mail (email); available columns: id, login, hash"), "{problem}");
+    assert!(
+        problem.contains("has no column e-mail (email); available columns: id, login, hash"),
+        "{problem}"
+    );
 }
 
 /// At most ten lookups run concurrently. Timeouts of queued lookups must not count against the server.
@@ -447,8 +450,8 @@ async fn queued_lookup_timeouts_do_not_block_the_server() {
     let answered = async |lookups: usize| {
         let answered = Cell::new(0);
         let ask = async |_| {
-            let is_answered = resolver.by_login("alice").await.is_ok();
-            answered.set(answered.get() + usize::from(is_answered));
+            let succeeded = resolver.by_login("alice").await.is_ok();
+            answered.set(answered.get() + usize::from(succeeded));
         };
         clock.run_while(|| answered.get() >= 10, join_all((0..lookups).map(ask))).await;
         answered.get()
@@ -469,17 +472,17 @@ async fn lookups_on_stale_connections_are_retried() {
     server.run(USERS);
     let proxy = FaultyProxy::start(server.port).await;
     let resolver = sql_resolver("postgresql", proxy.port(), &[]);
-    let four = async || {
+    let look_up_users = async || {
         let [a, b, c, d] = ["alice", "bob", "carol", "dave"].map(|login| resolver.by_login(login));
         let found = tokio::join!(a, b, c, d);
         <[_; 4]>::from(found).map(|user| user.unwrap().is_some())
     };
-    assert_eq!(Box::pin(four()).await, [true; 4]);
+    assert_eq!(Box::pin(look_up_users()).await, [true; 4]);
     proxy.drop_connections();
     // A lookup waits 1.2 s on a pooled connection.
     let started = Instant::now();
     let is_waiting = || started.elapsed() < Duration::from_millis(1300);
-    assert_eq!(clock.skip_while(is_waiting, four()).await, [true; 4]);
+    assert_eq!(clock.skip_while(is_waiting, look_up_users()).await, [true; 4]);
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 

@@ -11,7 +11,7 @@ use std::time::Instant;
 use tempfile::TempDir;
 use tessera_test_ports::free_ports;
 
-use super::support::{HANG_GUARD, require};
+use super::support::{TEST_TIMEOUT, require};
 
 /// UID of `nobody`. PostgreSQL refuses to run as root, so it uses this UID when the tests run as root.
 pub(crate) const NOBODY: u32 = 65534;
@@ -182,7 +182,7 @@ fn launch(kind: DatabaseKind, dir: &Path, port: u16, options: &[&str]) -> Child 
     let start = Instant::now();
     while run(sql_client(kind, dir, port, ""), "SELECT 1;").is_err() {
         assert_eq!(process.try_wait().unwrap(), None, "{kind:?} has exited");
-        assert!(start.elapsed() < HANG_GUARD, "{kind:?} is not responding");
+        assert!(start.elapsed() < TEST_TIMEOUT, "{kind:?} is not responding");
     }
     process
 }

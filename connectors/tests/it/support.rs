@@ -15,7 +15,7 @@ use tessera_core::secret::{KeyId, Keyring, Purpose, SecretText};
 use tessera_core::user::{ResolverSpec, UserEntry};
 
 /// A test that is still waiting after this long is considered hung.
-pub(crate) const HANG_GUARD: Duration = Duration::from_secs(120);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns the keyring that encrypts test secrets.
 pub(crate) fn keyring() -> Keyring {
@@ -148,7 +148,7 @@ impl ServerProcess {
         let (mut server, started) = (Self::spawn(command), Instant::now());
         while TcpStream::connect(("127.0.0.1", port)).is_err() {
             assert_eq!(server.0.try_wait().unwrap(), None, "{command:?} has exited");
-            assert!(started.elapsed() < HANG_GUARD, "{command:?} is not listening");
+            assert!(started.elapsed() < TEST_TIMEOUT, "{command:?} is not listening");
             std::thread::yield_now();
         }
         server

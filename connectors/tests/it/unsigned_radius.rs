@@ -58,8 +58,8 @@ impl Server {
         }
     }
 
-    fn question(&self, user: &str, signs: bool) -> Question {
-        question(vec![server(self.address.port(), "geheim", signs)], user, "x", None)
+    fn question(&self, user: &str, must_sign: bool) -> Question {
+        question(vec![server(self.address.port(), "geheim", must_sign)], user, "x", None)
     }
 }
 

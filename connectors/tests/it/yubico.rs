@@ -124,10 +124,10 @@ async fn slow_server_is_awaited_and_not_queried_twice() {
     let go = Arc::new(Notify::new());
     let (first, _task) = slow_server("OK", Some(Arc::clone(&go))).await;
     let (second, request_task) = server("REPLAYED_REQUEST").await;
-    let answering = tokio::spawn(ask(vec![first, second]));
+    let verify_task = tokio::spawn(ask(vec![first, second]));
     clock.skip(request_task).await.unwrap();
     go.notify_one();
-    check_status(&answering.await.unwrap(), "OK");
+    check_status(&verify_task.await.unwrap(), "OK");
 }
 
 #[tokio::test]

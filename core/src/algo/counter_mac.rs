@@ -65,8 +65,8 @@ pub(super) struct CounterMac<H: BlockHash<BLOCK>, const BLOCK: usize> {
 
 impl<H: BlockHash<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
     pub(super) fn new(key: &[u8]) -> Self {
-        let hashed = (key.len() > BLOCK).then(|| Zeroizing::new(H::digest(key).to_vec()));
-        let key = hashed.as_ref().map_or(key, |hashed| hashed);
+        let hashed_key = (key.len() > BLOCK).then(|| Zeroizing::new(H::digest(key).to_vec()));
+        let key = hashed_key.as_ref().map_or(key, |hashed_key| hashed_key);
         let mut mac = Self { inner: H::INITIAL_STATE.into(), outer: H::INITIAL_STATE.into() };
         let mut pads = [[0x36; BLOCK], [0x5c; BLOCK]];
         for pad in &mut pads {

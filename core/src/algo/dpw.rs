@@ -19,9 +19,9 @@ pub fn code(key: &[u8], date: DateTime, digits: u32) -> Option<String> {
     let date = format!("{:02}{:02}{:02}", date.day, date.month, date.year % 100);
     let hex = HEXLOWER.encode(&Md5::new().chain_update(key).chain_update(date).finalize());
     let number = u128::from_str_radix(hex.get(hex.len().checked_sub(digits)?..)?, 16).ok()?;
-    let decimals = number.to_string();
-    let kept = if decimals.len() < digits { digits - decimals.len() } else { digits };
-    let tail = decimals.get(decimals.len().saturating_sub(kept)..)?;
+    let decimal = number.to_string();
+    let tail_len = if decimal.len() < digits { digits - decimal.len() } else { digits };
+    let tail = decimal.get(decimal.len().saturating_sub(tail_len)..)?;
     Some(format!("{tail:0>digits$}"))
 }
 

@@ -54,7 +54,7 @@ impl Placeholders<'_> {
 
 /// Form-encodes `text`; spaces become `+`.
 #[must_use]
-pub fn form_encoded(text: &str) -> String {
+pub fn form_encode(text: &str) -> String {
     text.split(' ')
         .map(|word| utf8_percent_encode(word, ESCAPED_IN_VALUE).to_string())
         .collect::<Vec<_>>()
@@ -102,9 +102,9 @@ pub fn uri(content: &Otpauth<'_>) -> SecretText {
         MovingFactor::Slot => "motp",
     };
     let query = query(content);
-    let fixed = "otpauth://".len() + kind.len() + "/".len() + "?".len() + query.expose().len();
-    let label = label(content.issuer, content.account, LENGTH_MAX.saturating_sub(fixed));
-    let mut uri = String::with_capacity(fixed + label.len());
+    let fixed_len = "otpauth://".len() + kind.len() + "/".len() + "?".len() + query.expose().len();
+    let label = label(content.issuer, content.account, LENGTH_MAX.saturating_sub(fixed_len));
+    let mut uri = String::with_capacity(fixed_len + label.len());
     uri.push_str("otpauth://");
     uri.push_str(kind);
     uri.push('/');
@@ -159,20 +159,20 @@ fn query(content: &Otpauth<'_>) -> SecretText {
 fn label(issuer: &str, account: &str, max_len: usize) -> String {
     let mut label = String::new();
     let mut buffer = [0; 4];
-    let encoded = |c: char, label: &mut String, buffer: &mut [u8; 4]| {
-        let piece = percent_encode(c.encode_utf8(buffer).as_bytes(), ESCAPED_IN_LABEL).to_string();
-        let fits = label.len() + piece.len() <= max_len;
+    let push_encoded = |c: char, label: &mut String, buffer: &mut [u8; 4]| {
+        let escaped = percent_encode(c.encode_utf8(buffer).as_bytes(), ESCAPED_IN_LABEL).to_string();
+        let fits = label.len() + escaped.len() <= max_len;
         if fits {
-            label.push_str(&piece);
+            label.push_str(&escaped);
         }
         fits
     };
-    if !issuer.chars().all(|c| encoded(c, &mut label, &mut buffer)) || label.len() == max_len {
+    if !issuer.chars().all(|c| push_encoded(c, &mut label, &mut buffer)) || label.len() == max_len {
         return label;
     }
     label.push(':');
     for c in account.chars() {
-        if !encoded(c, &mut label, &mut buffer) {
+        if !push_encoded(c, &mut label, &mut buffer) {
             break;
         }
     }
@@ -227,9 +227,9 @@ mod tests {
 
     #[test]
     fn slash_stays_in_the_label_and_is_encoded_in_values() {
-        let slashed = Otpauth { issuer: "a/b", account: "c/d e:@ü", ..EXAMPLE };
+        let with_slashes = Otpauth { issuer: "a/b", account: "c/d e:@ü", ..EXAMPLE };
         check(
-            &slashed,
+            &with_slashes,
             "otpauth://hotp/a/b:c/d%20e-%40%C3%BC?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ\
              &counter=0&issuer=a%2Fb",
         );
@@ -273,12 +273,12 @@ mod tests {
     fn truncates_long_label() {
         for account in ["a".repeat(500), "ü".repeat(500)] {
             let long = uri(&Otpauth { account: &account, ..EXAMPLE });
-            let shorter_by = LENGTH_MAX - long.expose().len();
-            let piece = if account.starts_with('a') { 1 } else { 6 };
-            assert!(shorter_by < piece, "{shorter_by}");
+            let slack = LENGTH_MAX - long.expose().len();
+            let char_len = if account.starts_with('a') { 1 } else { 6 };
+            assert!(slack < char_len, "{slack}");
             assert!(long.expose().ends_with("&issuer=LinOTP"));
             let (label, _) = long.expose().split_once('?').unwrap();
-            assert!(label.ends_with(if piece == 1 { "aa" } else { "%C3%BC" }), "{label}");
+            assert!(label.ends_with(if char_len == 1 { "aa" } else { "%C3%BC" }), "{label}");
         }
     }
 

@@ -65,9 +65,9 @@ pub fn transaction_number(id: &str) -> Option<u64> {
     }
 }
 
-fn put_c_string(to: &mut Vec<u8>, text: &str) {
-    to.extend_from_slice(text.as_bytes());
-    to.push(0);
+fn put_c_string(out: &mut Vec<u8>, text: &str) {
+    out.extend_from_slice(text.as_bytes());
+    out.push(0);
 }
 
 /// Rejects a string that is too long or contains NUL.

@@ -85,8 +85,8 @@ impl<'a> Packet<'a> {
         let Some(sent) = self.get(MESSAGE_AUTHENTICATOR) else { return Signature::Absent };
         let earlier = self.attributes().take_while(|(kind, _)| *kind != MESSAGE_AUTHENTICATOR);
         let at = 2 + earlier.map(|(_, value)| 2 + value.len()).sum::<usize>();
-        let around = self.attributes.get(..at).zip(self.attributes.get(at + sent.len()..));
-        let expected = around
+        let other_bytes = self.attributes.get(..at).zip(self.attributes.get(at + sent.len()..));
+        let expected = other_bytes
             .and_then(|(before, after)| hmac(secret, &[&self.head(), request, before, &[0; 16], after]));
         if expected.is_some_and(|expected| constant_time_eq(&expected, sent)) {
             Signature::Valid
@@ -195,8 +195,8 @@ impl fmt::Debug for PacketBuilder<'_> {
     }
 }
 
-fn mask(block: &mut [u8], secret: &[u8], before: &[u8]) {
-    block.iter_mut().zip(md5(&[secret, before])).for_each(|(byte, pad)| *byte ^= pad);
+fn mask(block: &mut [u8], secret: &[u8], previous: &[u8]) {
+    block.iter_mut().zip(md5(&[secret, previous])).for_each(|(byte, pad)| *byte ^= pad);
 }
 
 fn md5(parts: &[&[u8]]) -> [u8; 16] {

@@ -8,9 +8,9 @@ use ring::signature::{KeyPair as _, RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256
 use super::der::PublicKey;
 use crate::base64url;
 
-const RSA: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01];
+const RSA_OID: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01];
 /// Maximum encoded key size in bytes; enough for 8192 bits.
-const KEY_MAX: usize = 1200;
+const KEY_LEN_MAX: usize = 1200;
 
 /// The cluster's own key pair.
 pub struct SigningKey(KeyPair);
@@ -39,8 +39,8 @@ impl SigningKey {
     pub fn sign(&self, text: &str) -> Option<String> {
         let mut signature = vec![0; self.0.public().modulus_len()];
         // The API requires an RNG, but this padding scheme does not use it.
-        let unused = SystemRandom::new();
-        self.0.sign(&RSA_PKCS1_SHA256, &unused, text.as_bytes(), &mut signature).ok()?;
+        let rng = SystemRandom::new();
+        self.0.sign(&RSA_PKCS1_SHA256, &rng, text.as_bytes(), &mut signature).ok()?;
         Some(BASE32.encode(&signature))
     }
 }
@@ -57,12 +57,12 @@ impl<'a> PhoneKey<'a> {
 
     #[must_use]
     pub fn is_usable(&self) -> bool {
-        self.pkcs1().is_some_and(|key| (256..=KEY_MAX).contains(&key.len()))
+        self.pkcs1().is_some_and(|key| (256..=KEY_LEN_MAX).contains(&key.len()))
     }
 
     fn pkcs1(&self) -> Option<Vec<u8>> {
         let der = base64url::decode(self.0)?;
-        let key = PublicKey::read(&der).filter(|key| key.algorithm == RSA)?;
+        let key = PublicKey::read(&der).filter(|key| key.algorithm == RSA_OID)?;
         Some(key.bits.to_vec())
     }
 

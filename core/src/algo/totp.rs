@@ -18,8 +18,8 @@ pub fn window_around(centre: u64, behind: u64, ahead: u64) -> Range<u64> {
 /// Returns the clock drift of a device that is at time step `step`. The result is in seconds, rounded to whole steps.
 #[must_use]
 pub fn clock_drift(step: u64, seconds: u64, step_seconds: u64) -> Option<i64> {
-    let ours = seconds.checked_div(step_seconds)?;
-    let ahead = i128::from(step).checked_sub(i128::from(ours))?;
+    let server_step = seconds.checked_div(step_seconds)?;
+    let ahead = i128::from(step).checked_sub(i128::from(server_step))?;
     i64::try_from(ahead.checked_mul(i128::from(step_seconds))?).ok()
 }
 

@@ -19,7 +19,7 @@ use self::cose_key::Key;
 
 /// Maximum size of the client data and the attestation object. Browsers send a few kilobytes.
 const BYTES_MAX: usize = 64 * 1024;
-const ID_MAX: usize = 1023;
+const ID_BYTES_MAX: usize = 1023;
 
 const USER_PRESENT: u8 = 0x01;
 const USER_VERIFIED: u8 = 0x04;
@@ -128,7 +128,7 @@ impl Requirements<'_> {
         let (length, credential) = credential.split_first_chunk::<2>().ok_or(WebauthnError::MalformedData)?;
         let length = usize::from(u16::from_be_bytes(*length));
         let (id, keys) = credential.split_at_checked(length).ok_or(WebauthnError::MalformedData)?;
-        if id.is_empty() || id.len() > ID_MAX {
+        if id.is_empty() || id.len() > ID_BYTES_MAX {
             return Err(WebauthnError::MalformedData);
         }
         let mut reader = Reader::new(keys);

@@ -6,7 +6,7 @@ use data_encoding::{Encoding, Specification};
 use zeroize::Zeroizing;
 
 /// Number of session counter values. Plugging in the key advances the combined counter to the next multiple of this.
-pub const SESSION_COUNTS: u64 = 256;
+pub const OTPS_PER_SESSION: u64 = 256;
 /// Length of the encrypted part, which follows the public ID.
 pub const OTP_CHARS: usize = 32;
 
@@ -66,7 +66,7 @@ pub fn decrypt(key: &[u8; 16], otp: &str) -> Result<OtpPayload, InvalidOtp> {
     let usage = u16::from_le_bytes([usage_low, usage_high]);
     Ok(OtpPayload {
         private_id: [a, b, c, d, e, f],
-        counter: u64::from(usage) * SESSION_COUNTS + u64::from(session),
+        counter: u64::from(usage) * OTPS_PER_SESSION + u64::from(session),
     })
 }
 

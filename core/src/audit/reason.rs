@@ -162,8 +162,8 @@ mod tests {
             assert_eq!(FailureReason::from_detail(&sentence), Some(reason));
             assert_eq!(FailureReason::from_detail(&format!("{sentence}, tokennum = 3")), Some(reason));
         }
-        let after_note = FailureReason::from_detail("Failed to connect to:ldap, User not found");
-        assert_eq!(after_note, Some(FailureReason::UnknownUser));
+        let with_prefix = FailureReason::from_detail("Failed to connect to:ldap, User not found");
+        assert_eq!(with_prefix, Some(FailureReason::UnknownUser));
         for other in ["", "challenge created", "confirmed on the phone", "second factor needed"] {
             assert_eq!(FailureReason::from_detail(other), None, "{other}");
         }

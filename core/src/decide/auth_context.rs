@@ -7,7 +7,7 @@ use crate::decide::directory::user::KnownUser;
 use crate::record::EntryPoint;
 
 /// Maximum length of a calling station ID in bytes, which is the size limit of a RADIUS attribute.
-const STATION_MAX: usize = 253;
+const STATION_ID_LEN_MAX: usize = 253;
 
 /// Describes where a login came from. The client's address is stored separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,7 +36,7 @@ impl CallingStation {
     #[must_use]
     pub fn new(reported: &str) -> Option<Self> {
         let reported = reported.trim();
-        let truncated = reported.get(..reported.floor_char_boundary(STATION_MAX))?;
+        let truncated = reported.get(..reported.floor_char_boundary(STATION_ID_LEN_MAX))?;
         (!truncated.is_empty()).then(|| Self(truncated.replace(char::is_control, " ")))
     }
 

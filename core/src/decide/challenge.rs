@@ -23,7 +23,7 @@ pub(crate) struct StoredChallenge {
 }
 
 /// Returns a token's unexpired challenges, newest first, optionally filtered by transaction. They may belong to any
-/// login; use [`origin::answerable`] for those of the current one.
+/// login; use [`origin::eligible_challenges`] for those of the current one.
 pub(crate) fn unexpired_for_token(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -98,9 +98,9 @@ pub(crate) fn is_expired(
 }
 
 /// Closes a correctly answered challenge and marks it valid. A polling client treats that as a successful login.
-pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
-    consume(cx, answered, by_phone);
-    update_challenge(cx, answered, |record| {
+pub(crate) fn close(cx: &mut Context<'_>, challenge: &StoredChallenge, by_phone: bool) {
+    consume(cx, challenge, by_phone);
+    update_challenge(cx, challenge, |record| {
         record.open = false;
         record.received = true;
         record.valid = true;
@@ -113,27 +113,27 @@ pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: 
 ///
 /// Related challenges are the token's older ones, those that expect the same code, and the others in the transaction.
 /// Older push requests stay open, because each is answered individually.
-pub(crate) fn consume(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
-    let (root, configuration) = (transaction_root(&answered.id), cx.view.configuration());
-    let token = cx.view.token(&answered.record.serial);
+pub(crate) fn consume(cx: &mut Context<'_>, challenge: &StoredChallenge, by_phone: bool) {
+    let (root, configuration) = (transaction_root(&challenge.id), cx.view.configuration());
+    let token = cx.view.token(&challenge.record.serial);
     let sends_codes =
         token.is_some_and(|token| token.token_type.rules().cooldown(&configuration.settings).is_some());
-    let mut keys = cx.view.index(&IndexKey::ChallengesOfToken(answered.record.serial.clone()));
+    let mut keys = cx.view.index(&IndexKey::ChallengesOfToken(challenge.record.serial.clone()));
     keys.extend(cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone())));
     for other in load_challenges(cx, &keys).into_iter().filter(|other| other.record.open) {
-        let is_older =
-            !by_phone && other.record.serial == answered.record.serial && other.created < answered.created;
-        if is_older
+        let is_superseded =
+            !by_phone && other.record.serial == challenge.record.serial && other.created < challenge.created;
+        if is_superseded
             || transaction_root(&other.id) == root
-            || (sends_codes && answered.record.is_copy_of(&other.record))
+            || (sends_codes && challenge.record.is_copy_of(&other.record))
         {
             update_challenge(cx, &other, |record| record.open = false);
         }
     }
 }
 
-pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
-    update_challenge(cx, answered, |record| {
+pub(crate) fn decline(cx: &mut Context<'_>, challenge: &StoredChallenge) {
+    update_challenge(cx, challenge, |record| {
         record.open = false;
         record.received = true;
         record.valid = false;

@@ -13,7 +13,7 @@ use crate::facts::{Answer, LongList, Question, ResolverRef, SearchTerm, SerialPa
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::is_local_admins;
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
-use crate::user_input::{composed, decomposed, has_single_form, unicode_forms};
+use crate::user_input::{has_single_form, to_nfc, to_nfd, unicode_forms};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserLookup {
@@ -48,11 +48,11 @@ pub(crate) fn match_login(
     login: &str,
 ) -> Result<LoginMatch, Stop> {
     if has_single_form(login) {
-        return match_spelling(cx, spec, login);
+        return match_exact_form(cx, spec, login);
     }
     let mut found = UserLookup::Absent;
     for spelling in unicode_forms(login) {
-        match (match_spelling(cx, spec, &spelling)?, &found) {
+        match (match_exact_form(cx, spec, &spelling)?, &found) {
             (LoginMatch::Ambiguous, _) => return Ok(LoginMatch::Ambiguous),
             (LoginMatch::One(UserLookup::Unavailable), _) => {
                 return Ok(LoginMatch::One(UserLookup::Unavailable));
@@ -69,7 +69,7 @@ pub(crate) fn match_login(
     Ok(LoginMatch::One(found))
 }
 
-fn match_spelling(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<LoginMatch, Stop> {
+fn match_exact_form(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<LoginMatch, Stop> {
     if is_local_admins(spec) {
         return Ok(LoginMatch::One(local_admin(cx, login)));
     }
@@ -86,11 +86,11 @@ fn match_spelling(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Res
 /// Queries all resolvers concurrently before [`match_login`] evaluates them in order, so that the lookup takes no
 /// longer than the slowest resolver.
 pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Result<(), Stop> {
-    let spellings = unicode_forms(login);
+    let forms = unicode_forms(login);
     let mut questions = Vec::new();
     for spec in specs.iter().filter(|spec| !is_local_admins(spec)) {
         let Some(resolver) = resolver_ref(cx, spec) else { continue };
-        questions.extend(spellings.iter().map(|spelling| Question::UserByLogin {
+        questions.extend(forms.iter().map(|spelling| Question::UserByLogin {
             resolver: resolver.clone(),
             login: spelling.to_string(),
         }));
@@ -180,7 +180,7 @@ pub(crate) fn search_resolver(
 
 /// Returns the terms in each distinct Unicode normalization form. Usually there is only one.
 fn normalized_variants(terms: &[SearchTerm]) -> Vec<Vec<SearchTerm>> {
-    let forms: [fn(&str) -> Cow<'_, str>; 3] = [composed, decomposed, |text| text.into()];
+    let forms: [fn(&str) -> Cow<'_, str>; 3] = [to_nfc, to_nfd, |text| text.into()];
     let mut all: Vec<Vec<SearchTerm>> = Vec::new();
     for form in forms {
         let normalize = |term: &SearchTerm| SearchTerm {
@@ -219,7 +219,7 @@ fn lookup_from_answer(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
 
 /// Normalizes the login name to NFC, because policies and searches compare it with user input.
 fn with_normalized_login(entry: &Arc<UserEntry>) -> Arc<UserEntry> {
-    match composed(&entry.login) {
+    match to_nfc(&entry.login) {
         Cow::Borrowed(_) => entry.clone(),
         Cow::Owned(login) => Arc::new(UserEntry { login, ..UserEntry::clone(entry) }),
     }

@@ -187,11 +187,11 @@ pub fn is_token_pin(
 /// Such input is never checked or forwarded, because each attempt would count as a wrong password and could lock a
 /// token or an account.
 pub(crate) fn has_encoding_errors(cx: &mut Context<'_>, submitted: &str) -> bool {
-    let is_unreadable = is_garbled(submitted);
-    if is_unreadable && !cx.audit.info.contains(ENCODING_ERROR_MESSAGE) {
+    let is_undecodable = is_garbled(submitted);
+    if is_undecodable && !cx.audit.info.contains(ENCODING_ERROR_MESSAGE) {
         cx.note(ENCODING_ERROR_MESSAGE);
     }
-    is_unreadable
+    is_undecodable
 }
 
 const ENCODING_ERROR_MESSAGE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";

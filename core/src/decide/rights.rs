@@ -50,8 +50,8 @@ pub(crate) fn visible_realms(
             granted.extend(found.policy.realm().raw_entries().map(Box::from));
         }
     }
-    let everywhere = granted.is_empty() || granted.contains("*");
-    let visible = |realm: &&RealmName| everywhere || granted.contains(realm.as_str());
+    let allows_all = granted.is_empty() || granted.contains("*");
+    let visible = |realm: &&RealmName| allows_all || granted.contains(realm.as_str());
     let requested: Vec<RealmName> = requested
         .split(',')
         .map(str::trim)
@@ -135,11 +135,11 @@ impl GrantedRealms {
     }
 
     /// Returns true if the token is in a granted realm. A token without a realm requires `Everywhere`.
-    pub(crate) fn has_token(&self, token: &TokenV1) -> bool {
-        self.has_token_head(&TokenHead::from(token))
+    pub(crate) fn covers_token(&self, token: &TokenV1) -> bool {
+        self.covers_token_head(&TokenHead::from(token))
     }
 
-    pub(crate) fn has_token_head(&self, token: &TokenHead<'_>) -> bool {
+    pub(crate) fn covers_token_head(&self, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Everywhere => true,
             Self::Within { realms, .. } => token.realms.iter().any(|realm| realms.contains(realm.as_str())),
@@ -170,7 +170,12 @@ impl GrantedRealms {
     }
 
     /// Returns true if the caller may manage the user named in a request.
-    pub(crate) fn has_user(&self, cx: &mut Context<'_>, params: &UserParams, user: &UserResolution) -> bool {
+    pub(crate) fn covers_user(
+        &self,
+        cx: &mut Context<'_>,
+        params: &UserParams,
+        user: &UserResolution,
+    ) -> bool {
         let Self::Within { resolvers, .. } = self else { return true };
         let configuration = cx.view.configuration();
         let settings = &configuration.settings;
@@ -220,7 +225,7 @@ pub(crate) fn require_tokens(
     let granted = granted_realms(cx, &[action.name])?;
     for serial in serials {
         if granted != GrantedRealms::Everywhere
-            && !cx.view.token(serial).is_some_and(|token| granted.has_token(&token))
+            && !cx.view.token(serial).is_some_and(|token| granted.covers_token(&token))
         {
             return Err(denied(action.name, &format!("token {serial}")));
         }
@@ -236,7 +241,7 @@ pub(crate) fn require_forward_target(cx: &mut Context<'_>, serial: &Serial) -> R
     let name = admin::init(TokenType::Forward.name());
     let granted = granted_realms(cx, &[&name])?;
     if granted == GrantedRealms::Everywhere
-        || cx.view.token(serial).is_some_and(|token| granted.has_token(&token))
+        || cx.view.token(serial).is_some_and(|token| granted.covers_token(&token))
     {
         return Ok(());
     }
@@ -250,7 +255,7 @@ pub(crate) fn require_card_access(
     token: &TokenV1,
 ) -> Result<(), Stop> {
     let name = admin::init(token.token_type.name());
-    if granted_realms(cx, &[&name, admin::INIT_ETNG])?.has_token(token) {
+    if granted_realms(cx, &[&name, admin::INIT_ETNG])?.covers_token(token) {
         return Ok(());
     }
     Err(denied(&name, &format!("token {serial}")))
@@ -267,7 +272,7 @@ pub(crate) fn require_user(
     user: &UserResolution,
 ) -> Result<(), Stop> {
     let granted = granted_realms(cx, &[action.name])?;
-    if granted.has_user(cx, params, user) { Ok(()) } else { Err(user_access_denied(action, params)) }
+    if granted.covers_user(cx, params, user) { Ok(()) } else { Err(user_access_denied(action, params)) }
 }
 
 /// Requires permission on the selected tokens if a serial was given, otherwise on the user.
@@ -309,11 +314,11 @@ pub(crate) fn require_enroll_permission(
         return Err(denied(&name, "any realm"));
     }
     let has_target = *user != UserResolution::NoUser || params.realm().is_some();
-    if has_target && !granted.has_user(cx, params, user) {
+    if has_target && !granted.covers_user(cx, params, user) {
         return Err(denied(&name, &describe(params)));
     }
     match existing {
-        Some(token) if !granted.has_token(token) => Err(denied(&name, "this token")),
+        Some(token) if !granted.covers_token(token) => Err(denied(&name, "this token")),
         _ => Ok(granted),
     }
 }

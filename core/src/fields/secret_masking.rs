@@ -69,8 +69,8 @@ fn redact_secrets(text: &mut String, value: &Value, redacted: &Value) {
             }
         }
         (Value::String(secret), Value::String(redacted)) if secret != redacted => {
-            let in_url = UrlParts::parse(secret).and_then(|url| url.decoded_password());
-            for secret in [secret.as_str(), in_url.as_deref().unwrap_or_default()] {
+            let url_password = UrlParts::parse(secret).and_then(|url| url.decoded_password());
+            for secret in [secret.as_str(), url_password.as_deref().unwrap_or_default()] {
                 if !secret.is_empty() {
                     *text = text.replace(secret, SECRET_MASK);
                 }
@@ -92,36 +92,36 @@ pub struct SecretsNeeded;
 ///
 /// Fails if there is no stored secret or the destination has changed. Permission to edit a provider must not allow
 /// redirecting its secrets to another server.
-pub fn unmask(config: &mut Value, before: &Value) -> Result<(), SecretsNeeded> {
+pub fn unmask(config: &mut Value, stored: &Value) -> Result<(), SecretsNeeded> {
     if !config.to_string().contains(SECRET_MASK) {
         return Ok(());
     }
-    let mut redacted = before.clone();
+    let mut redacted = stored.clone();
     mask(&mut redacted);
-    restore(config, &redacted, before);
+    restore(config, &redacted, stored);
     // The provider class may have changed too, so check the fields of every class.
     let mut fields = ProviderClass::all().flat_map(provider::fields);
-    let is_redirected =
-        fields.any(|field| field.is_destination && config.get(field.key) != before.get(field.key));
-    if is_redirected || config.to_string().contains(SECRET_MASK) { Err(SecretsNeeded) } else { Ok(()) }
+    let destination_changed =
+        fields.any(|field| field.is_destination && config.get(field.key) != stored.get(field.key));
+    if destination_changed || config.to_string().contains(SECRET_MASK) { Err(SecretsNeeded) } else { Ok(()) }
 }
 
-fn restore(sent: &mut Value, redacted: &Value, before: &Value) {
-    if sent == redacted {
-        *sent = before.clone();
+fn restore(submitted: &mut Value, redacted: &Value, stored: &Value) {
+    if submitted == redacted {
+        *submitted = stored.clone();
         return;
     }
-    match (sent, redacted, before) {
-        (Value::Object(sent), Value::Object(redacted), Value::Object(before)) => {
-            for (name, member) in sent {
-                if let (Some(redacted), Some(before)) = (redacted.get(name), before.get(name)) {
-                    restore(member, redacted, before);
+    match (submitted, redacted, stored) {
+        (Value::Object(submitted), Value::Object(redacted), Value::Object(stored)) => {
+            for (name, member) in submitted {
+                if let (Some(redacted), Some(stored)) = (redacted.get(name), stored.get(name)) {
+                    restore(member, redacted, stored);
                 }
             }
         }
-        (Value::Array(sent), Value::Array(redacted), Value::Array(before)) => {
-            for ((member, redacted), before) in sent.iter_mut().zip(redacted).zip(before) {
-                restore(member, redacted, before);
+        (Value::Array(submitted), Value::Array(redacted), Value::Array(stored)) => {
+            for ((member, redacted), stored) in submitted.iter_mut().zip(redacted).zip(stored) {
+                restore(member, redacted, stored);
             }
         }
         _ => {}

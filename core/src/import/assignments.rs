@@ -1,6 +1,6 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
-use super::csv_reader::{self, column_name, without_apostrophe};
+use super::csv_reader::{self, column_name, strip_apostrophe};
 use super::normalize::{self, OWNER_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
@@ -24,7 +24,7 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         let (line_number, cells) = row?;
         let cells = cells?;
         let names = || cells.iter().map(|cell| column_name(cell));
-        let find_column = |known: &[&str]| names().position(|name| known.contains(&name.as_str()));
+        let find_column = |aliases: &[&str]| names().position(|name| aliases.contains(&name.as_str()));
         if all.is_empty()
             && let (Some(serial), Some(login)) = (find_column(&SERIAL_HEADERS), find_column(&OWNER_HEADERS))
         {
@@ -45,7 +45,7 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
             ));
         }
         let cell = |at: usize| cells.get(at).map_or("", |cell| cell.as_ref());
-        let (serial, login) = (without_apostrophe(cell(serial_at)), cell(login_at));
+        let (serial, login) = (strip_apostrophe(cell(serial_at)), cell(login_at));
         if serial.is_empty() || login.is_empty() {
             return Err(ImportError::at(
                 line_number,
@@ -96,10 +96,10 @@ mod tests {
 
     #[test]
     fn invalid_line_rejects_whole_list() {
-        let incomplete = "expected a serial number, a login and an optional PIN";
+        let expected_error = "expected a serial number, a login and an optional PIN";
         for (text, problem) in [
-            ("A1,alice\nA2 bob\n", format!("line 2: {incomplete}")),
-            ("A1,alice\n,bob\n", format!("line 2: {incomplete}")),
+            ("A1,alice\nA2 bob\n", format!("line 2: {expected_error}")),
+            ("A1,alice\n,bob\n", format!("line 2: {expected_error}")),
             (
                 "Serial number;Employee;Department\nA1;alice;7\n",
                 "line 1: missing a column named user, login, owner or upn".to_owned(),

@@ -10,7 +10,7 @@ const DELIMITERS: [char; 3] = [',', ';', '\t'];
 /// Number of rows used to detect the delimiter.
 const SAMPLE_ROWS: usize = 20;
 /// The prefix of an optional first line that declares the delimiter, as in `sep=;`.
-const SEPARATOR: &str = "sep=";
+const SEP_DIRECTIVE: &str = "sep=";
 
 /// A row with its line number.
 pub(super) type Row<'a> = (usize, Result<Vec<Cow<'a, str>>, ImportError>);
@@ -43,9 +43,9 @@ fn is_ignored_line(line: &str) -> bool {
 
 /// Parses a line such as `sep=;`.
 pub(crate) fn separator(line: &str) -> Option<char> {
-    let (name, value) = line.trim_matches('"').split_at_checked(SEPARATOR.len())?;
+    let (name, value) = line.trim_matches('"').split_at_checked(SEP_DIRECTIVE.len())?;
     let mut characters = value.chars();
-    let separator = characters.next().filter(|_| name.eq_ignore_ascii_case(SEPARATOR))?;
+    let separator = characters.next().filter(|_| name.eq_ignore_ascii_case(SEP_DIRECTIVE))?;
     characters.next().is_none().then_some(separator)
 }
 
@@ -95,7 +95,7 @@ fn cells(line: &str, delimiter: char) -> Result<Vec<Cow<'_, str>>, &'static str>
 }
 
 /// Strips the apostrophe that makes spreadsheets treat a number as text.
-pub(super) fn without_apostrophe(cell: &str) -> &str {
+pub(super) fn strip_apostrophe(cell: &str) -> &str {
     cell.strip_prefix('\'').filter(|rest| !rest.is_empty()).unwrap_or(cell)
 }
 

@@ -14,7 +14,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         // Spreadsheets separate the fields with commas or semicolons and may quote them.
         let is_separator = |c: char| c.is_whitespace() || matches!(c, ',' | ';');
         let cells = line.split_once(is_separator).map(|(serial, secret)| {
-            (unquoted(serial), unquoted(secret.trim_start_matches(is_separator).trim_end()))
+            (unquote(serial), unquote(secret.trim_start_matches(is_separator).trim_end()))
         });
         match cells {
             Some((serial, _))
@@ -33,7 +33,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
     Ok(parsed)
 }
 
-fn unquoted(cell: &str) -> &str {
+fn unquote(cell: &str) -> &str {
     cell.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or(cell)
 }
 
@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_from_spreadsheets_are_read() {
+    fn parses_spreadsheet_exports() {
         let text = "# of 12 November\nSerial Secret\n\"DOTP1\" \"3412\"\nDOTP2, 3413\nDOTP3;3414\n\"DOTP4\",\"3415\"\n";
         let expected = [1, 2, 3, 4]
             .map(|number| format!("{} dpw DOTP{number} 341{} desc=imported", number + 2, number + 1));

@@ -243,7 +243,7 @@ mod tests {
 
     /// Expected values from `date -u -d`.
     #[test]
-    fn start_dates_are_read() {
+    fn parses_start_dates() {
         for (text, seconds) in [
             ("1.1.2000", 946_684_800),
             ("12.3.2013 11:20", 1_363_087_200),

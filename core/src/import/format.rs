@@ -120,13 +120,13 @@ fn drop_overwritten_slots(mut parsed: ParsedTokens) -> ParsedTokens {
     parsed.rows = rows;
     for row in overwritten {
         // An all-zero ID (`c` in modhex) means that no ID was programmed.
-        let is_nameless = row
+        let lacks_public_id = row
             .identity
             .as_ref()
             .is_none_or(|identity| identity.public_id.bytes().all(|digit| digit == b'c'));
         parsed.skip(
             row.line_number,
-            if is_nameless {
+            if lacks_public_id {
                 "a later line has the same serial, and there is no public ID to tell the keys apart".into()
             } else {
                 ImportProblem::SlotOverwritten

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use data_encoding::{BASE32_NOPAD, Encoding, HEXLOWER};
 use zeroize::Zeroizing;
 
-use super::csv_reader::{column_name, is_spreadsheet_error, without_apostrophe};
+use super::csv_reader::{column_name, is_spreadsheet_error, strip_apostrophe};
 use crate::secret::SecretText;
 
 pub(super) const SERIAL_HEADERS: [&str; 7] =
@@ -54,7 +54,7 @@ pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static s
     }
     let is_separator = |c: char| c.is_whitespace() || matches!(c, '-' | ':' | '\u{200b}');
     let compact: Zeroizing<String> = Zeroizing::new(text.chars().filter(|c| !is_separator(*c)).collect());
-    let compact = without_apostrophe(&compact);
+    let compact = strip_apostrophe(&compact);
     let digits = compact.strip_prefix("0x").or_else(|| compact.strip_prefix("0X")).unwrap_or(compact);
     if !is_base32 && digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
         return Ok(SecretText::from(digits));
@@ -106,7 +106,7 @@ pub(super) fn pin(cell: &str) -> Result<&str, &'static str> {
     if is_spreadsheet_error(cell) || is_scientific_notation(cell) || is_formatted_number(cell) {
         return Err("the PIN was altered by a spreadsheet; format the column as text");
     }
-    Ok(without_apostrophe(cell))
+    Ok(strip_apostrophe(cell))
 }
 
 #[cfg(test)]

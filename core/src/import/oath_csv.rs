@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use super::csv_reader::{self, column_name, without_apostrophe};
+use super::csv_reader::{self, column_name, strip_apostrophe};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_for_seed_length, normalize};
 use crate::record::TokenType;
 
@@ -179,7 +179,7 @@ fn parse_token<'c>(
     cell: &impl Fn(Option<usize>) -> &'c str,
 ) -> Result<Row, ImportError> {
     let key = cell(Some(columns.key));
-    let serial = without_apostrophe(cell(Some(columns.serial)));
+    let serial = strip_apostrophe(cell(Some(columns.serial)));
     if normalize::is_scientific_notation(serial) {
         return Err(ImportError::at(
             line_number,
@@ -267,7 +267,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn columns_are_read_with_their_defaults() {
+    fn parses_columns_and_applies_defaults() {
         let (long, longer) = ("ab".repeat(32), "ab".repeat(64));
         let text = format!(
             "# serial, key\n\ntok1, 1212, totp, 8, 60, SHA256\r\ntok2,1212\ntok3, 1212, hotp, 6,, sha1\n\

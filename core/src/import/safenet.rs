@@ -32,8 +32,8 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
                 continue;
             }
         };
-        let by_length = if row.seed.expose().len() == 64 { "sha256" } else { "sha1" };
-        row.hashlib = Some(intern(if matches!(hashlib, "" | "auto") { by_length } else { hashlib }));
+        let inferred_hash = if row.seed.expose().len() == 64 { "sha256" } else { "sha1" };
+        row.hashlib = Some(intern(if matches!(hashlib, "" | "auto") { inferred_hash } else { hashlib }));
         let counter =
             application.and_then(|found| found.text_at("MovingFactor")).filter(|text| !text.is_empty());
         let counter = counter.map(str::parse).transpose();
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn other_files_are_refused() {
+    fn rejects_other_formats() {
         assert_eq!(parse("<Other/>", "").unwrap_err().problem.to_string(), "No toplevel element Tokens");
         let broken = file().replace("<MovingFactor>1<", "<MovingFactor>one<");
         let parsed = parse(&broken, "").unwrap();

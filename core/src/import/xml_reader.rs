@@ -147,8 +147,8 @@ impl<'a> Document<'a> {
         }
     }
 
-    fn innermost<'e>(&self, open: &'e mut [Element]) -> Result<&'e mut Element, ImportError> {
-        open.last_mut().ok_or_else(|| self.error("text outside of any element"))
+    fn innermost<'e>(&self, stack: &'e mut [Element]) -> Result<&'e mut Element, ImportError> {
+        stack.last_mut().ok_or_else(|| self.error("text outside of any element"))
     }
 
     fn next(&mut self) -> Result<Event<'a>, ImportError> {
@@ -181,8 +181,8 @@ impl<'a> Document<'a> {
         let (from, lines) = self.line_cursor;
         let to = usize::try_from(self.reader.buffer_position()).unwrap_or(usize::MAX).min(self.text.len());
         let consumed = self.text.as_bytes().get(from..to).unwrap_or_default();
-        let breaks = consumed.iter().filter(|byte| **byte == b'\n').count();
-        self.line_cursor = (to.max(from), lines + breaks);
+        let newlines = consumed.iter().filter(|byte| **byte == b'\n').count();
+        self.line_cursor = (to.max(from), lines + newlines);
     }
 
     /// Creates an error at the reader's position.
@@ -227,8 +227,8 @@ mod tests {
 
     #[test]
     fn rejects_malformed_or_oversized_xml() {
-        let deep = format!("<r>{}{}</r>", "<a>".repeat(100), "</a>".repeat(100));
-        let many = format!("<r><a>{}</a></r>", "<b/>".repeat(ELEMENTS_MAX + 1));
+        let too_deep = format!("<r>{}{}</r>", "<a>".repeat(100), "</a>".repeat(100));
+        let too_many = format!("<r><a>{}</a></r>", "<b/>".repeat(ELEMENTS_MAX + 1));
         let long = format!("<r><a>{}</a></r>", "x".repeat(TEXT_MAX + 1));
         let attributes = format!("<r><a{}/></r>", " b=\"\"".repeat(ATTRIBUTES_MAX + 1));
         let billion_laughs = "<!DOCTYPE r [<!ENTITY a \"ha\"><!ENTITY b \"&a;&a;\">]><r><x>&b;</x></r>";
@@ -240,8 +240,8 @@ mod tests {
             ("<r><a b=1/></r>", "malformed"),
             ("<r><a>&nbsp;</a></r>", "entity"),
             (billion_laughs, "DOCTYPE"),
-            (deep.as_str(), "too deeply"),
-            (many.as_str(), "too large"),
+            (too_deep.as_str(), "too deeply"),
+            (too_many.as_str(), "too large"),
             (long.as_str(), "too large"),
             (attributes.as_str(), "attributes"),
         ] {

@@ -214,9 +214,9 @@ impl MailText {
                 filled.push((name.to_owned(), value.to_owned()));
             }
         }
-        let in_one_line = |value: String| SecretText::new(value.replace(['\r', '\n'], " "));
+        let single_line = |value: String| SecretText::new(value.replace(['\r', '\n'], " "));
         RenderedMail {
-            headers: filled.into_iter().map(|(name, value)| (name, in_one_line(value))).collect(),
+            headers: filled.into_iter().map(|(name, value)| (name, single_line(value))).collect(),
             body: SecretText::new(fill(body, values)),
         }
     }
@@ -279,7 +279,7 @@ mod tests {
             subject: None,
         };
         let placeholders = MessageValues { otp: &otp, serial: "E1", transaction: "" };
-        let rendered = |template: &str| {
+        let render = |template: &str| {
             let letter = text.render(placeholders, template, &headers);
             let head = letter.headers.iter().map(|(name, value)| format!("{name}: {}\n", value.expose()));
             format!("{}\n{}", head.collect::<String>(), letter.body.expose())
@@ -289,10 +289,10 @@ mod tests {
         let template = "X-Name: ${surname}\r\nContent-Type: text/html;\r\n\tcharset=utf-8\r\n\r\n<p>${otp}</p>\r\n${nosuch} ${To}";
         let head = "X-Name: Groß Bcc: all@example.org\nContent-Type: text/html; charset=utf-8\n";
         let body = "<p>287082</p>\n${nosuch} hans@example.org";
-        assert_eq!(rendered(template), format!("{head}{default_headers}{body}"));
+        assert_eq!(render(template), format!("{head}{default_headers}{body}"));
         // Anything that is not a header belongs to the body.
         for text in ["Your code: ${otp}", "Dear Sir,\n\nit is ${otp}", " ${otp}\n\nBye"] {
-            assert_eq!(rendered(text), format!("{default_headers}{}", text.replace("${otp}", "287082")));
+            assert_eq!(render(text), format!("{default_headers}{}", text.replace("${otp}", "287082")));
         }
     }
 

@@ -157,20 +157,20 @@ fn parse_value(value: &str) -> RawValue {
 pub fn replace_legacy_names(action: &str) -> Option<String> {
     const LEGACY_NAMES: [(&str, &str); 2] =
         [("webprovisionGOOGLE", "enrollHMAC"), ("webprovisionGOOGLEtime", "enrollTOTP")];
-    let pieces = parse_items(action).ok()?;
+    let items = parse_items(action).ok()?;
     let is_legacy = |key: &str| LEGACY_NAMES.iter().any(|(legacy, _)| *legacy == key);
-    if !pieces.iter().any(|(key, _)| is_legacy(key)) {
+    if !items.iter().any(|(key, _)| is_legacy(key)) {
         return None;
     }
-    let mut kept: Vec<(&str, &RawValue)> = Vec::new();
-    for (key, written) in &pieces {
+    let mut new_items: Vec<(&str, &RawValue)> = Vec::new();
+    for (key, written) in &items {
         let name =
             LEGACY_NAMES.iter().find(|(legacy, _)| **legacy == **key).map_or(&**key, |(_, present)| present);
-        if !kept.iter().any(|(earlier, _)| *earlier == name) {
-            kept.push((name, written));
+        if !new_items.iter().any(|(earlier, _)| *earlier == name) {
+            new_items.push((name, written));
         }
     }
-    let texts: Vec<String> = kept
+    let texts: Vec<String> = new_items
         .into_iter()
         .map(|(key, written)| match written {
             RawValue::On => key.to_owned(),

@@ -43,8 +43,8 @@ pub fn value(scope: Option<Scope>, key: &str, raw: &RawValue) -> String {
 
 /// Parses an action string into form entries, in order.
 pub fn entries(scope: Option<Scope>, column: &str) -> Result<Vec<Entry>, ActionParseError> {
-    let pieces = parse_items(column)?.into_iter();
-    Ok(pieces.map(|(key, raw)| Entry { value: value(scope, &key, &raw), key: key.into() }).collect())
+    let items = parse_items(column)?.into_iter();
+    Ok(items.map(|(key, raw)| Entry { value: value(scope, &key, &raw), key: key.into() }).collect())
 }
 
 /// Builds an action string from form entries. Unchanged entries keep their formatting from `previous`.
@@ -73,7 +73,7 @@ fn format_item(scope: Option<Scope>, Entry { key, value }: &Entry) -> Result<Str
     }
     let expected =
         if value.eq_ignore_ascii_case(OFF) { RawValue::Off } else { RawValue::Text(value.as_str().into()) };
-    let round_trips = |text: &String| matches!(parse_items(text).as_deref(), Ok([(name, read)]) if **name == **key && *read == expected);
+    let round_trips = |text: &String| matches!(parse_items(text).as_deref(), Ok([(name, parsed)]) if **name == **key && *parsed == expected);
     let candidates = [quoted(value), value.clone(), format!("\"{value}\""), format!("'{value}'")];
     let mut texts = candidates.into_iter().map(|candidate| format!("{key}={candidate}"));
     texts.find(round_trips).ok_or_else(|| UnquotableValue(key.clone()))

@@ -85,20 +85,25 @@ fn parse_server(url: &str) -> Option<Server> {
     let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
     match scheme {
         "http" | "https" if !authority.is_empty() => {
-            let unverified = |pair: &str| pair.eq_ignore_ascii_case("verify_ssl_certificate=false");
-            let names_user = UrlParts::parse(base).is_some_and(|parts| parts.password.is_none());
+            let skips_verify = |pair: &str| pair.eq_ignore_ascii_case("verify_ssl_certificate=false");
+            let is_user_only = UrlParts::parse(base).is_some_and(|parts| parts.password.is_none());
             Some(Server::Http {
                 url: base.to_owned(),
-                verify_tls: !query.split('&').any(unverified),
-                password: encsecret(url).filter(|_| names_user),
+                verify_tls: !query.split('&').any(skips_verify),
+                password: encsecret(url).filter(|_| is_user_only),
             })
         }
         "radius" if path.is_empty() => {
             let (host, port) = host_and_port(authority)?;
             // Fail closed: an unrecognized value may be a typo.
-            let signs =
+            let must_sign =
                 parameter(query, REQUIRE_AUTHENTICATOR).is_some_and(|word| parse_auto(word) != Some(false));
-            Some(Server::Radius { host, port, secret: encsecret(url), require_message_authenticator: signs })
+            Some(Server::Radius {
+                host,
+                port,
+                secret: encsecret(url),
+                require_message_authenticator: must_sign,
+            })
         }
         _ => None,
     }
@@ -191,15 +196,15 @@ fn seal_url<E>(
 fn with_sealed_secret(url: &str, sealed: &str) -> String {
     let (base, query) = url.split_once('?').unwrap_or((url, ""));
     let key_of = |pair: &str| pair.split_once('=').map_or(pair.to_owned(), |(key, _)| key.to_owned());
-    let mut kept: Vec<&str> = Vec::new();
+    let mut params: Vec<&str> = Vec::new();
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
         let key = key_of(pair);
-        if key != SECRET && key != SEALED && !kept.iter().any(|earlier| key_of(earlier) == key) {
-            kept.push(pair);
+        if key != SECRET && key != SEALED && !params.iter().any(|earlier| key_of(earlier) == key) {
+            params.push(pair);
         }
     }
     let last = format!("{SEALED}={}", utf8_percent_encode(sealed, NON_ALPHANUMERIC));
-    let pairs: Vec<&str> = kept.into_iter().chain(std::iter::once(last.as_str())).collect();
+    let pairs: Vec<&str> = params.into_iter().chain(std::iter::once(last.as_str())).collect();
     format!("{base}?{}", pairs.join("&"))
 }
 
@@ -211,7 +216,7 @@ mod tests {
 
     /// Fakes encryption by reversing each secret, so that tests can see which parts were encrypted.
     fn sealed(action: &str) -> String {
-        let reverse = |clear: &str| Ok::<_, Infallible>(clear.chars().rev().collect::<String>());
+        let reverse = |plain: &str| Ok::<_, Infallible>(plain.chars().rev().collect::<String>());
         seal_secrets(action, true, reverse).unwrap()
     }
 
@@ -289,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_are_read_from_urls() {
+    fn parses_server_urls() {
         let http = |url: &str, verifies| {
             vec![Server::Http { url: url.to_owned(), verify_tls: verifies, password: None }]
         };

@@ -41,7 +41,7 @@ impl LiteralName {
 
 impl Identity<'_> {
     /// Returns true if `name` identifies this user exactly: `login`, `login@realm` or `login.resolver:`.
-    pub(super) fn is_named_by(&self, name: &LiteralName) -> bool {
+    pub(super) fn matches_literal(&self, name: &LiteralName) -> bool {
         !self.login.is_empty()
             && (self.has_name(self.login, &name.original)
                 || self.lowercase_login.is_some_and(|login| self.has_name(login, &name.lowercase)))

@@ -70,12 +70,12 @@ pub fn export<'a, P: IntoIterator<Item = &'a Policy>>(policies: P) -> String {
 
 /// Quotes a value if necessary.
 fn quoted(value: &str) -> String {
-    let needs = value.is_empty()
+    let needs_quotes = value.is_empty()
         || value.trim() != value
         || value.starts_with(['"', '\''])
         || value.contains([',', '#', '\n', '\r']);
     let lines = value.contains(['\n', '\r']);
-    match (needs, value.contains('"'), value.contains('\'')) {
+    match (needs_quotes, value.contains('"'), value.contains('\'')) {
         (false, ..) => value.to_owned(),
         (true, false, _) if !lines => format!("\"{value}\""),
         (true, true, false) if !lines => format!("'{value}'"),
@@ -172,7 +172,7 @@ impl<'a> Reader<'a> {
     fn value(&mut self, text: &'a str) -> Result<String, ImportError> {
         for quotes in ["'''", "\"\"\""] {
             if let Some(rest) = text.strip_prefix(quotes) {
-                return self.multiline(rest, quotes);
+                return self.read_multiline(rest, quotes);
             }
         }
         if text.starts_with('#') {
@@ -182,10 +182,10 @@ impl<'a> Reader<'a> {
         if text.starts_with(is_curly) && text.ends_with(is_curly) {
             return Err(ImportError::CurlyQuotes(self.line));
         }
-        if text.starts_with(['"', '\'']) { self.quoted(text) } else { Ok(without_comment(text).to_owned()) }
+        if text.starts_with(['"', '\'']) { self.quoted(text) } else { Ok(strip_comment(text).to_owned()) }
     }
 
-    fn multiline(&mut self, first: &'a str, quotes: &str) -> Result<String, ImportError> {
+    fn read_multiline(&mut self, first: &'a str, quotes: &str) -> Result<String, ImportError> {
         let start_line = self.line;
         let mut value = String::new();
         let mut line = first;
@@ -222,21 +222,17 @@ impl<'a> Reader<'a> {
         }
         let end = text.find(',').unwrap_or(text.len());
         let (value, after) = text.split_at_checked(end).unwrap_or((text, ""));
-        Ok((without_comment(value).trim(), after))
+        Ok((strip_comment(value).trim(), after))
     }
 
-    fn expect_line_end(&self, after: &str, value: String) -> Result<String, ImportError> {
-        let after = after.trim();
-        if after.is_empty() || after.starts_with('#') {
-            Ok(value)
-        } else {
-            Err(ImportError::Quotes(self.line))
-        }
+    fn expect_line_end(&self, rest: &str, value: String) -> Result<String, ImportError> {
+        let rest = rest.trim();
+        if rest.is_empty() || rest.starts_with('#') { Ok(value) } else { Err(ImportError::Quotes(self.line)) }
     }
 }
 
 /// Strips a trailing comment from an unquoted value.
-fn without_comment(text: &str) -> &str {
+fn strip_comment(text: &str) -> &str {
     let end = text.match_indices('#').map(|(at, _)| at).find(|at| {
         text.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with(char::is_whitespace))
     });
@@ -269,7 +265,7 @@ scope = authentication
     }
 
     #[test]
-    fn a_policy_with_all_columns_is_read() {
+    fn imports_all_columns() {
         let policy = import_single(EXAMPLE);
         assert_eq!(&*policy.realm, "r1,r2");
         assert_eq!(&*policy.client, "10.0.0.0/8, -10.1.1.1");
@@ -278,7 +274,7 @@ scope = authentication
         assert_eq!(&*policy.time, "* * * * * *;");
     }
 
-    fn compiled(name: &str, record: PolicyV1) -> Policy {
+    fn compile_policy(name: &str, record: PolicyV1) -> Policy {
         Policy::compile(PolicyName::from(name), Arc::new(record))
     }
 
@@ -306,9 +302,9 @@ scope = authentication
                 time: "* 8-17 * * * *; -* 12 * * * *".into(),
                 active: "False".into(),
             };
-            let before = compiled("p", record);
+            let before = compile_policy("p", record);
             let file = export([&before]);
-            assert_eq!(compiled("p", import_single(&file)).fields, before.fields, "{file}");
+            assert_eq!(compile_policy("p", import_single(&file)).fields, before.fields, "{file}");
         }
         assert_eq!(export([]), "");
     }

@@ -276,22 +276,22 @@ impl PolicySet {
     /// Returns true if any active policy sets the action, for any user.
     #[must_use]
     pub fn mentions(&self, scope: Scope, action: &str) -> bool {
-        self.candidates(scope, Some(action)).iter().any(|policy| policy.sets(action).unwrap_or(true))
+        self.candidates(scope, Some(action)).iter().any(|policy| policy.sets_action(action).unwrap_or(true))
     }
 
     /// Like [`Self::mentions`], but only for policies that list `realm` explicitly.
     #[must_use]
     pub fn mentions_realm(&self, action: &Action<bool>, realm: &str) -> bool {
         self.candidates(action.scope, Some(action.name)).iter().any(|policy| {
-            policy.sets(action.name).unwrap_or(true)
+            policy.sets_action(action.name).unwrap_or(true)
                 && policy.realm.specificity(realm) == Some(Specificity::Exact)
         })
     }
 }
 
-fn keep_most_specific<'s>(matches: &mut Vec<Match<'s>>, class: impl Fn(&Match<'s>) -> Option<Specificity>) {
-    let best = matches.iter().map(&class).max().flatten();
-    matches.retain(|found| class(found) == best);
+fn keep_most_specific<'s>(matches: &mut Vec<Match<'s>>, rank: impl Fn(&Match<'s>) -> Option<Specificity>) {
+    let best = matches.iter().map(&rank).max().flatten();
+    matches.retain(|found| rank(found) == best);
 }
 
 fn wrong_type_error<T: ActionValue>(policy: &Policy, action: &str, raw: &RawValue) -> Stop {
@@ -316,11 +316,11 @@ impl Policy {
     /// Returns true if the policy grants this right. A policy that cannot be parsed grants nothing.
     #[must_use]
     pub fn grants(&self, action: &str) -> bool {
-        self.sets(action).unwrap_or(false)
+        self.sets_action(action).unwrap_or(false)
     }
 
     /// Returns true if the policy enables the action, by name or through `*`.
-    fn sets(&self, action: &str) -> Result<bool, &ColumnError> {
+    fn sets_action(&self, action: &str) -> Result<bool, &ColumnError> {
         let items = self.items.as_ref()?;
         Ok(match items.get(action) {
             Some(raw) => bool::read(raw).unwrap_or(false),
@@ -352,7 +352,7 @@ impl Policy {
         }
         if lookup.set_only
             && let Some(action) = lookup.action
-            && !self.sets(action).unwrap_or(false)
+            && !self.sets_action(action).unwrap_or(false)
         {
             return Ok(Err(Column::Action));
         }

@@ -36,12 +36,12 @@ impl PolicyFields {
     #[must_use]
     pub fn from_record(record: &PolicyV1) -> Self {
         let scope = none_as_empty(&record.scope);
-        let completes = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
+        let empty_is_wildcard = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
         let or = |text: &str, fallback: &str| -> Box<str> {
             let text = none_as_empty(text);
             if text.is_empty() { fallback.into() } else { text.into() }
         };
-        let default_user = if completes { "*" } else { "" };
+        let default_user = if empty_is_wildcard { "*" } else { "" };
         // LinOTP ignores the client in some scopes, so existing policies leave it empty. Treat that as any client.
         let any_client = Scope::find(scope).is_some_and(|scope| scope != Scope::Notification);
         let active = none_as_empty(&record.active);
@@ -172,15 +172,15 @@ struct ScopeIndex {
 
 impl ScopeIndex {
     fn new(active: Vec<Arc<Policy>>) -> Self {
-        let mut keys: BTreeMap<Box<str>, Vec<Arc<Policy>>> = BTreeMap::new();
+        let mut by_action: BTreeMap<Box<str>, Vec<Arc<Policy>>> = BTreeMap::new();
         for items in active.iter().filter_map(|policy| policy.items.as_ref().ok()) {
             for (key, _) in items.iter() {
-                if !keys.contains_key(key) {
-                    keys.insert(key.into(), Vec::new());
+                if !by_action.contains_key(key) {
+                    by_action.insert(key.into(), Vec::new());
                 }
             }
         }
-        let mut index = Self { active, by_action: keys, any: Vec::new() };
+        let mut index = Self { active, by_action, any: Vec::new() };
         for policy in &index.active {
             match &policy.items {
                 Ok(items) if !items.has_wildcard() => {

@@ -178,22 +178,22 @@ pub enum Lockout {
 pub fn lockout_risk<'a, P: Iterator<Item = &'a Policy>>(
     others: P,
     changed: &Policy,
-    remains: bool,
+    is_save: bool,
 ) -> Option<Lockout> {
     let is_system = |policy: &Policy| policy.scope == Some(Scope::System);
-    let mut any = false;
-    let mut writer = false;
+    let mut has_policy = false;
+    let mut has_writer = false;
     let mut count = |policy: &Policy| {
         if is_system(policy) && policy.fields.active {
-            any = true;
-            writer |= policy.fields.action.split(',').any(|item| matches!(item.trim(), "write" | "*"));
+            has_policy = true;
+            has_writer |= policy.fields.action.split(',').any(|item| matches!(item.trim(), "write" | "*"));
         }
     };
     others.for_each(&mut count);
-    if remains {
+    if is_save {
         count(changed);
     }
-    if any && !writer {
+    if has_policy && !has_writer {
         return Some(Lockout::NoWriter);
     }
     if !is_system(changed) {
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn without_validation_only_missing_values_are_refused() {
+    fn lenient_mode_rejects_only_missing_values() {
         for (scope, action, expected) in [
             ("authentication", "otppin=4, nosuch, autosms=maybe", true),
             ("authentication", "*", true),

@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn sets_and_durations_are_read() {
+    fn parses_lists_and_durations() {
         let set = |list: &[&str]| Some(WordList(list.iter().map(|word| (*word).into()).collect()));
         assert_eq!(read::<WordList>("k=qr  u2f "), set(&["qr", "u2f"]));
         assert_eq!(read::<WordList>("k="), set(&[]));

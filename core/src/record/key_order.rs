@@ -10,7 +10,7 @@ use crate::record::Channel;
 
 impl Key {
     /// Appends the key's order-preserving encoding to `to`.
-    pub fn write_ordered(&self, to: &mut Vec<u8>) {
+    pub fn write_ordered(&self, out: &mut Vec<u8>) {
         let (kind, text) = match self {
             Self::Token(serial) => (0, serial.as_str()),
             Self::Usage(serial) => (1, serial.as_str()),
@@ -27,8 +27,8 @@ impl Key {
             Self::Nodes => (12, ""),
             Self::Policy(name) => (13, name.as_str()),
             Self::Provider(channel, name) => {
-                to.extend([14, *channel as u8]);
-                to.extend_from_slice(name.as_str().as_bytes());
+                out.extend([14, *channel as u8]);
+                out.extend_from_slice(name.as_str().as_bytes());
                 return;
             }
             Self::Message(id) => (15, id.as_str()),
@@ -42,8 +42,8 @@ impl Key {
             Self::Quota(owner) => (23, &**owner),
             Self::SignedOut(admin) => (24, &**admin),
         };
-        to.push(kind);
-        to.extend_from_slice(text.as_bytes());
+        out.push(kind);
+        out.extend_from_slice(text.as_bytes());
     }
 
     /// Decodes the output of [`Self::write_ordered`].
@@ -88,50 +88,50 @@ impl Key {
 
 /// Extracts the serial from an encoded [`Key::Token`]. Returns `None` for other keys.
 #[must_use]
-pub fn token_serial(ordered: &[u8]) -> Option<&str> {
-    str::from_utf8(ordered.strip_prefix(&[0])?).ok()
+pub fn token_serial(encoded: &[u8]) -> Option<&str> {
+    str::from_utf8(encoded.strip_prefix(&[0])?).ok()
 }
 
 /// Extracts the serial from an encoded [`Key::Usage`]. Returns `None` for other keys.
 #[must_use]
-pub fn usage_serial(ordered: &[u8]) -> Option<RawStr<'_>> {
-    ordered.strip_prefix(&[1]).map(RawStr::new)
+pub fn usage_serial(encoded: &[u8]) -> Option<RawStr<'_>> {
+    encoded.strip_prefix(&[1]).map(RawStr::new)
 }
 
 impl IndexKey {
     /// Appends the encoded index key. No encoding is a prefix of another, so a record key can safely be appended.
-    pub fn write_ordered(&self, to: &mut Vec<u8>) {
+    pub fn write_ordered(&self, out: &mut Vec<u8>) {
         match self {
-            Self::Configuration => to.push(0),
+            Self::Configuration => out.push(0),
             Self::TokensOfOwner(owner) => {
-                to.push(1);
-                write_terminated(owner.resolver.as_str(), to);
-                write_terminated(owner.user_id.as_str(), to);
+                out.push(1);
+                write_terminated(owner.resolver.as_str(), out);
+                write_terminated(owner.user_id.as_str(), out);
             }
             Self::TokensInRealm(realm) => {
-                to.push(2);
-                write_terminated(realm.as_str(), to);
+                out.push(2);
+                write_terminated(realm.as_str(), out);
             }
-            Self::TokensOfType(token_type) => to.extend([3, *token_type as u8]),
+            Self::TokensOfType(token_type) => out.extend([3, *token_type as u8]),
             Self::ChallengesOfToken(serial) => {
-                to.push(4);
-                write_terminated(serial.as_str(), to);
+                out.push(4);
+                write_terminated(serial.as_str(), out);
             }
             Self::ChallengesOfTransaction(id) => {
-                to.push(5);
-                write_terminated(id.as_str(), to);
+                out.push(5);
+                write_terminated(id.as_str(), out);
             }
-            Self::Admins => to.push(6),
-            Self::Outbox => to.push(7),
-            Self::ApiKeys => to.push(8),
+            Self::Admins => out.push(6),
+            Self::Outbox => out.push(7),
+            Self::ApiKeys => out.push(8),
             Self::TokensWithCredential(id) => {
-                to.push(9);
-                write_terminated(id, to);
+                out.push(9);
+                write_terminated(id, out);
             }
             Self::SessionsOfOwner(owner) => {
-                to.push(10);
-                write_terminated(owner.resolver.as_str(), to);
-                write_terminated(owner.user_id.as_str(), to);
+                out.push(10);
+                write_terminated(owner.resolver.as_str(), out);
+                write_terminated(owner.user_id.as_str(), out);
             }
         }
     }
@@ -139,9 +139,9 @@ impl IndexKey {
 
 /// Appends a string and a zero terminator. Each byte is incremented so that the terminator sorts first, which is safe
 /// because UTF-8 never uses 0xff.
-fn write_terminated(text: &str, to: &mut Vec<u8>) {
-    to.extend(text.bytes().map(|byte| byte.saturating_add(1)));
-    to.push(0);
+fn write_terminated(text: &str, out: &mut Vec<u8>) {
+    out.extend(text.bytes().map(|byte| byte.saturating_add(1)));
+    out.push(0);
 }
 
 #[cfg(test)]
@@ -151,7 +151,7 @@ mod tests {
     use crate::user::Owner;
 
     /// Sample strings in ascending order, covering common prefixes and the lowest and highest code points.
-    const TEXTS: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
+    const SAMPLES: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
     fn keys() -> Vec<Key> {
         let text: [fn(&str) -> Key; 20] = [
@@ -176,7 +176,7 @@ mod tests {
             |text| Key::SignedOut(text.into()),
             |text| Key::Provider(Channel::Email, text.into()),
         ];
-        let mut all: Vec<Key> = text.iter().flat_map(|key| TEXTS.map(key)).collect();
+        let mut all: Vec<Key> = text.iter().flat_map(|key| SAMPLES.map(key)).collect();
         all.extend(Channel::ALL.map(|channel| Key::Provider(channel, "x".into())));
         all.extend([Key::HistoryAnchor, Key::FormatLevel, Key::Nodes, Key::ReportFloors, Key::Upgrades]);
         all
@@ -210,12 +210,12 @@ mod tests {
         let mut indexes =
             vec![IndexKey::Configuration, IndexKey::Admins, IndexKey::Outbox, IndexKey::ApiKeys];
         indexes.extend(TokenType::ALL.iter().copied().map(IndexKey::TokensOfType));
-        for text in TEXTS {
+        for text in SAMPLES {
             indexes.push(IndexKey::TokensInRealm(text.into()));
             indexes.push(IndexKey::ChallengesOfToken(text.into()));
             indexes.push(IndexKey::ChallengesOfTransaction(text.into()));
             indexes.push(IndexKey::TokensWithCredential(text.into()));
-            for user in TEXTS {
+            for user in SAMPLES {
                 indexes.push(IndexKey::TokensOfOwner(Owner { resolver: text.into(), user_id: user.into() }));
             }
         }

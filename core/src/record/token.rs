@@ -101,20 +101,20 @@ pub struct TokenV1 {
 pub const CREDENTIAL_ID: &str = "credential_id";
 
 /// LinOTP's token info key for the pairing state.
-pub const PAIRING: &str = "state";
+pub const PAIRING_STATE_KEY: &str = "state";
 
 impl TokenV1 {
     /// Returns true if the token is a candidate for logins, meaning that it is enabled or still being paired.
     #[must_use]
     pub fn is_usable(&self) -> bool {
-        let has_phone = matches!(self.token_type, TokenType::Qr | TokenType::Push);
-        let is_being_paired = || match self.info.get(PAIRING) {
+        let is_phone_token = matches!(self.token_type, TokenType::Qr | TokenType::Push);
+        let is_being_paired = || match self.info.get(PAIRING_STATE_KEY) {
             Some(InfoValue::Text(state)) => {
                 matches!(&**state, "pairing_response_received" | "pairing_challenge_sent")
             }
             Some(_) | None => false,
         };
-        self.active || (has_phone && is_being_paired())
+        self.active || (is_phone_token && is_being_paired())
     }
 
     #[must_use]

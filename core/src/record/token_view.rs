@@ -54,8 +54,8 @@ impl fmt::Debug for RawStr<'_> {
 }
 
 impl<'de: 'a, 'a> Deserialize<'de> for RawStr<'a> {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        Deserialize::deserialize(from).map(Self)
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Deserialize::deserialize(deserializer).map(Self)
     }
 }
 
@@ -142,8 +142,8 @@ impl<'a> FromIterator<RawStr<'a>> for NameList<'a> {
 }
 
 impl<'de: 'a, 'a> Deserialize<'de> for NameList<'a> {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_seq(NamesVisitor)
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_seq(NamesVisitor)
     }
 }
 
@@ -221,12 +221,12 @@ enum PinLayout<'a> {
     Reversible(SealedLayout<'a>),
 }
 
-fn pass_sealed<'de, D: Deserializer<'de>>(from: D) -> Result<(), D::Error> {
-    Option::<SealedLayout<'de>>::deserialize(from).map(drop)
+fn pass_sealed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
+    Option::<SealedLayout<'de>>::deserialize(deserializer).map(drop)
 }
 
-fn pass_pin<'de, D: Deserializer<'de>>(from: D) -> Result<(), D::Error> {
-    PinLayout::deserialize(from).map(drop)
+fn pass_pin<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
+    PinLayout::deserialize(deserializer).map(drop)
 }
 
 const VALIDITY_END_KEY: &str = "validity_period_end";
@@ -242,8 +242,8 @@ enum InfoLayout<'a> {
     Json(RawStr<'a>),
 }
 
-fn end_of_validity<'de: 'a, 'a, D: Deserializer<'de>>(from: D) -> Result<Option<RawStr<'a>>, D::Error> {
-    from.deserialize_map(ValidityEndVisitor)
+fn end_of_validity<'de: 'a, 'a, D: Deserializer<'de>>(de: D) -> Result<Option<RawStr<'a>>, D::Error> {
+    de.deserialize_map(ValidityEndVisitor)
 }
 
 struct ValidityEndVisitor;
@@ -267,6 +267,6 @@ impl<'de> Visitor<'de> for ValidityEndVisitor {
 }
 
 /// Skips `digits` and both windows, then reads `fail_count_max`.
-fn last_number<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
-    <[u32; 4]>::deserialize(from).map(|[.., last]| last)
+fn last_number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+    <[u32; 4]>::deserialize(deserializer).map(|[.., last]| last)
 }

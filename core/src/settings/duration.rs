@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn durations_are_read_in_three_notations() {
+    fn parses_all_three_notations() {
         let table: [(&str, Option<u64>); 22] = [
             ("0", Some(0)),
             ("64800", Some(64_800)),

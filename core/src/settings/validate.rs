@@ -3,8 +3,8 @@
 use std::net::IpAddr;
 
 use super::{
-    LOCK_ENDS, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention, parse_switch,
-    stored_key,
+    LOCK_DURATION_KEY, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention,
+    parse_switch, stored_key,
 };
 use crate::time_zone::Zone;
 
@@ -15,7 +15,7 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
         | "resolver_lookup_cache.expiration"
         | "autopilot.promote_after"
         | "autopilot.remove_dead_after"
-        | LOCK_ENDS => {
+        | LOCK_DURATION_KEY => {
             (parse_duration(value).is_some(), "a duration such as '1d 3h', 'P1DT3H' or a number of seconds")
         }
         "client.FORWARDED_PROXY" => (

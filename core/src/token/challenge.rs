@@ -11,13 +11,13 @@ use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
 
 /// Challenge lifetime in seconds if the configured value is invalid.
-pub(crate) const VALIDITY_DEFAULT: u64 = 120;
+pub(crate) const DEFAULT_VALIDITY: u64 = 120;
 
 pub(crate) fn validity_seconds(settings: &Settings, token: &TokenV1) -> u64 {
     let per_token = token_info::integer(&token.info, "challenge_validity_time");
     match per_token {
-        Ok(Some(seconds)) => u64::try_from(seconds).unwrap_or(VALIDITY_DEFAULT),
-        Err(_) => VALIDITY_DEFAULT,
+        Ok(Some(seconds)) => u64::try_from(seconds).unwrap_or(DEFAULT_VALIDITY),
+        Err(_) => DEFAULT_VALIDITY,
         Ok(None) => settings.challenge_validity_seconds(&capitalize(token.token_type.stored_name())).into(),
     }
 }

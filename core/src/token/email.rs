@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::hmac::{hotp_of_token, is_last_code};
+use super::hmac::{hotp_for_token, is_last_code};
 use super::sms::{HASH, code, non_blank, sent_challenge, set_seed};
 use super::{
     Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
@@ -47,7 +47,7 @@ impl TokenRules for Email {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let hotp = hotp_of_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
+        let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let sent = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
         Ok(match sent {
             Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::at(counter)),

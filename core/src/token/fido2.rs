@@ -86,7 +86,7 @@ impl TokenRules for Fido2 {
         login::issue_challenge(cx, trigger, message)
     }
 
-    fn is_connected(&self, info: &TokenInfo) -> bool {
+    fn has_paired_device(&self, info: &TokenInfo) -> bool {
         info.contains_key(credential::CREDENTIAL)
     }
 

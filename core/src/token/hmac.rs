@@ -41,7 +41,7 @@ impl TokenRules for Hmac {
         let seed = match &request.seed.provided {
             Some(input) => parse_seed(input)?,
             None if request.seed.generate => {
-                seed::generate(&mut cx.random, seed_bytes(parse_hash(hash_name).unwrap_or_default()))
+                seed::generate(&mut cx.random, seed_len(parse_hash(hash_name).unwrap_or_default()))
             }
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
@@ -54,13 +54,13 @@ impl TokenRules for Hmac {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let hotp = hotp_of(attempt, attempt.settings.hotp_hash())?;
+        let hotp = hotp_for_attempt(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.count_window.into());
         if let Some(counter) = hotp.find(attempt.otp, next..end) {
             return Ok(Verification::Accepted(Proof::at(counter)));
         }
-        if !attempt.settings.resyncs_automatically() {
+        if !attempt.settings.auto_resync_enabled() {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         // The normal window had no match, so continue searching from its end.
@@ -76,7 +76,7 @@ impl TokenRules for Hmac {
     }
 
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
-        let hotp = hotp_of(attempt, attempt.settings.hotp_hash())?;
+        let hotp = hotp_for_attempt(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.sync_window.into());
         let second = hotp.find(pair.first, next..end).and_then(|first| first.checked_add(1));
@@ -84,7 +84,7 @@ impl TokenRules for Hmac {
     }
 
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
-        let hotp = hotp_of(attempt, attempt.settings.hotp_hash())?;
+        let hotp = hotp_for_attempt(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
         let counters = next..next.saturating_add(count.into());
         let value = |counter| (counter, SecretText::from(hotp.code(counter).as_str()));
@@ -110,30 +110,30 @@ fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
             let due_at = Some(now.saturating_add(timeout.into()));
             Verification::Refused(ResyncUpdate::Remember(AutoResync { counter, due_at }))
         }
-        Some(first) if follows(first, counter) && first.due_at.is_some_and(|due_at| due_at > now) => {
+        Some(first) if is_consecutive(first, counter) && first.due_at.is_some_and(|due_at| due_at > now) => {
             Verification::Accepted(Proof { resync: ResyncUpdate::Clear, ..Proof::at(counter) })
         }
         Some(_) => Verification::Refused(ResyncUpdate::Clear),
     }
 }
 
-fn follows(first: AutoResync, counter: u64) -> bool {
+fn is_consecutive(first: AutoResync, counter: u64) -> bool {
     first.counter.checked_add(1) == Some(counter)
 }
 
 /// Returns the token's HOTP generator. `hash` is the default for tokens that specify none.
-pub(super) fn hotp_of(attempt: &Attempt<'_>, hash: &str) -> Result<Hotp, TokenError> {
-    hotp_of_token(attempt.keyring, attempt.serial, attempt.token, hash)
+pub(super) fn hotp_for_attempt(attempt: &Attempt<'_>, hash: &str) -> Result<Hotp, TokenError> {
+    hotp_for_token(attempt.keyring, attempt.serial, attempt.token, hash)
 }
 
 /// Returns true if the OTP belongs to the most recently used counter or time step.
 pub(super) fn is_last_code(attempt: &Attempt<'_>, hash: &str) -> Result<bool, TokenError> {
     let Some(last) = attempt.usage.next_counter.checked_sub(1) else { return Ok(false) };
-    Ok(hotp_of(attempt, hash)?.verify(attempt.otp, last))
+    Ok(hotp_for_attempt(attempt, hash)?.verify(attempt.otp, last))
 }
 
-/// Like [`hotp_of`], but without a login attempt.
-pub(super) fn hotp_of_token(
+/// Like [`hotp_for_attempt`], but without a login attempt.
+pub(super) fn hotp_for_token(
     keyring: &Keyring,
     serial: &Serial,
     token: &TokenV1,
@@ -141,11 +141,11 @@ pub(super) fn hotp_of_token(
 ) -> Result<Hotp, TokenError> {
     let text = seed_text(keyring, serial, token)?;
     let key = seed::key_bytes(&text)?;
-    Ok(Hotp::new(&key, hash_of(token, hash), token.digits)?)
+    Ok(Hotp::new(&key, hash_algorithm(token, hash), token.digits)?)
 }
 
 /// Returns the token's hash; an unknown name is treated as SHA-1.
-fn hash_of(token: &TokenV1, fallback: &str) -> HashAlgorithm {
+fn hash_algorithm(token: &TokenV1, fallback: &str) -> HashAlgorithm {
     parse_hash(token_info::text(&token.info, "hashlib").unwrap_or(fallback)).unwrap_or_default()
 }
 
@@ -157,7 +157,7 @@ pub(super) fn parse_hash(name: &str) -> Option<HashAlgorithm> {
 }
 
 /// Returns the length of a generated seed, which equals the hash's output length (RFC 6238 section 5.1).
-pub(super) const fn seed_bytes(hash: HashAlgorithm) -> usize {
+pub(super) const fn seed_len(hash: HashAlgorithm) -> usize {
     match hash {
         HashAlgorithm::Sha1 => 20,
         HashAlgorithm::Sha256 => 32,
@@ -198,15 +198,15 @@ pub(super) fn oath_uri(
     token: &TokenV1,
     seed: &SecretText,
     names: UriNames<'_>,
-    moving: MovingFactor,
+    moving_factor: MovingFactor,
 ) -> Result<SecretText, Refusal> {
     check_uri_digits(token)?;
     let key = seed::key_bytes(seed.expose().as_bytes()).map_err(Refusal::InvalidSeed)?;
     Ok(otpauth::uri(&Otpauth {
         key: &key,
         digits: token.digits,
-        hash: hash_of(token, "sha1"),
-        moving_factor: moving,
+        hash: hash_algorithm(token, "sha1"),
+        moving_factor,
         issuer: names.issuer,
         account: names.account,
     }))

@@ -100,9 +100,9 @@ impl TokenRules for Motp {
 }
 
 /// Returns the time slot of the OTP, if it is at most `window` slots away from `middle`.
-fn find_time_slot(attempt: &Attempt<'_>, middle: u64, window: u64) -> Result<Option<u64>, TokenError> {
+fn find_time_slot(attempt: &Attempt<'_>, center: u64, window: u64) -> Result<Option<u64>, TokenError> {
     let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
     let pin = device_pin(attempt.keyring, attempt.serial, attempt.token)?;
     let device = Device::new(&seed, &pin, attempt.token.digits)?;
-    Ok(device.find(attempt.otp, window_around(middle, window, window)))
+    Ok(device.find(attempt.otp, window_around(center, window, window)))
 }

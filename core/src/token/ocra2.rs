@@ -129,7 +129,7 @@ impl TokenRules for Ocra2 {
             return Err(Refusal::invalid("ocra_session", "longer than the suite allows").into());
         }
         let challenge = challenge_builder::generate(&mut cx.random, &suite, option("challenge_type"), input)?;
-        let key = open_key(cx, trigger.serial, trigger.token)?;
+        let key = decrypt_key(cx, trigger.serial, trigger.token)?;
         let transaction = trigger.transaction_id.as_str();
         let callback_params = CallbackParams::from_options(trigger.options);
         let callback =
@@ -142,7 +142,7 @@ impl TokenRules for Ocra2 {
         if !callback.is_empty() {
             parameters.push(("u", callback.as_str()));
         }
-        let url = sign_url(&suite, &key, &form_url("req", &parameters));
+        let url = sign_url(&suite, &key, &build_url("req", &parameters));
         Ok(NewChallenge {
             data: challenge_data(trigger.serial, (&challenge, &callback), input, session),
             attributes: vec![
@@ -164,15 +164,15 @@ impl TokenRules for Ocra2 {
         let question = parse_challenge_data(answered.data)?;
         let search = device.window(attempt, answered.by_transaction)?;
         if let Some(position) = device.find(&question, attempt.otp, &search) {
-            let lowest = attempt.usage.next_counter;
-            let too_old = device.suite.counter && position.saturating_add(device.retry) < lowest;
+            let min_counter = attempt.usage.next_counter;
+            let too_old = device.suite.counter && position.saturating_add(device.retry) < min_counter;
             return Ok(if too_old {
                 Verification::Refused(ResyncUpdate::Keep)
             } else {
                 device.accept(attempt, position)
             });
         }
-        if !attempt.settings.resyncs_automatically() {
+        if !attempt.settings.auto_resync_enabled() {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         Ok(device.auto_resync(attempt, &question))
@@ -223,8 +223,8 @@ impl TokenRules for Ocra2 {
 
 /// Selects the suite for enrollment. An existing token keeps its suite.
 fn select_suite(request: &Init, token: &TokenV1, settings: &Settings) -> Result<Suite, Refusal> {
-    let by_app = request.ocra.shared_secret || request.ocra.activation_code.is_some();
-    let default = if by_app {
+    let is_app_rollout = request.ocra.shared_secret || request.ocra.activation_code.is_some();
+    let default = if is_app_rollout {
         settings.text("QrOcraDefaultSuite").unwrap_or("OCRA-1:HOTP-SHA256-6:C-QA64")
     } else {
         settings.text("OcraDefaultSuite").unwrap_or("OCRA-1:HOTP-SHA256-8:C-QN08")
@@ -260,7 +260,7 @@ fn parse_challenge_data(data: &str) -> Result<ChallengeData, TokenError> {
 }
 
 /// Decrypts the token's key, refusing the request if the key is unusable.
-fn open_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroizing<Vec<u8>>, Stop> {
+fn decrypt_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroizing<Vec<u8>>, Stop> {
     let refuse = |problem: String| Stop::from(Refusal::Other(problem));
     let text = seed_text(cx.facts.keyring, serial, token).map_err(|cause| match cause {
         TokenError::Seal(error) => error.into(),
@@ -275,10 +275,10 @@ fn open_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroiz
 }
 
 /// Builds a URL for the app, with form-encoded parameters.
-fn form_url(action: &str, parameters: &[(&str, &str)]) -> String {
+fn build_url(action: &str, parameters: &[(&str, &str)]) -> String {
     let pairs: Vec<String> = parameters
         .iter()
-        .map(|(name, value)| format!("{name}={}", crate::algo::otpauth::form_encoded(value)))
+        .map(|(name, value)| format!("{name}={}", crate::algo::otpauth::form_encode(value)))
         .collect();
     format!("lseqr://{action}?{}", pairs.join("&"))
 }
@@ -394,8 +394,8 @@ impl Device {
                     step,
                 };
                 if verify_code(&self.suite, &self.key, &input, otp) {
-                    let by_time = !self.suite.counter && self.suite.step_seconds.is_some();
-                    return Some(if by_time { step.saturating_mul(length).max(first) } else { counter });
+                    let time_based = !self.suite.counter && self.suite.step_seconds.is_some();
+                    return Some(if time_based { step.saturating_mul(length).max(first) } else { counter });
                 }
             }
         }
@@ -403,26 +403,26 @@ impl Device {
     }
 
     fn accept(&self, attempt: &Attempt<'_>, position: u64) -> Verification {
-        let uncounted = !self.suite.counter && self.suite.step_seconds.is_none();
-        Verification::Accepted(Proof::at(if uncounted { attempt.usage.next_counter } else { position }))
+        let challenge_only = !self.suite.counter && self.suite.step_seconds.is_none();
+        Verification::Accepted(Proof::at(if challenge_only { attempt.usage.next_counter } else { position }))
     }
 
     /// Records a response that is outside the window, and accepts the next one if the two are close together.
     fn auto_resync(&self, attempt: &Attempt<'_>, question: &ChallengeData) -> Verification {
-        let by_time = !self.suite.counter && self.suite.step_seconds.is_some();
-        if !self.suite.counter && !by_time {
+        let time_based = !self.suite.counter && self.suite.step_seconds.is_some();
+        if !self.suite.counter && !time_based {
             return Verification::Refused(ResyncUpdate::Keep);
         }
         let Some(position) = self.find(question, attempt.otp, &self.sync_window(attempt)) else {
             return Verification::Refused(ResyncUpdate::Keep);
         };
-        let closest = if by_time { self.suite.step_seconds.unwrap_or(1).saturating_mul(2) } else { 2 };
-        let follows = attempt
+        let gap_limit = if time_based { self.suite.step_seconds.unwrap_or(1).saturating_mul(2) } else { 2 };
+        let is_consecutive = attempt
             .usage
             .auto_resync
             .and_then(|seen| position.checked_sub(seen.counter))
-            .is_some_and(|distance| (u64::from(!by_time)..closest).contains(&distance));
-        if !follows || position < attempt.usage.next_counter {
+            .is_some_and(|distance| (u64::from(!time_based)..gap_limit).contains(&distance));
+        if !is_consecutive || position < attempt.usage.next_counter {
             return Verification::Refused(ResyncUpdate::Remember(AutoResync {
                 counter: position,
                 due_at: None,

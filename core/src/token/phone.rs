@@ -8,7 +8,7 @@ use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{resolve_owner, value_for_token};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
-use crate::record::{PAIRING, TokenInfo, TokenV1};
+use crate::record::{PAIRING_STATE_KEY, TokenInfo, TokenV1};
 use crate::settings::Settings;
 use crate::token_info;
 use crate::token_info::set_text;
@@ -28,11 +28,11 @@ pub(super) fn scheme(settings: &Settings) -> &str {
 }
 
 pub(super) fn state(info: &TokenInfo) -> &str {
-    token_info::text(info, PAIRING).unwrap_or_default()
+    token_info::text(info, PAIRING_STATE_KEY).unwrap_or_default()
 }
 
 pub(super) fn set_state(info: &mut TokenInfo, state: &str) {
-    set_text(info, PAIRING, state);
+    set_text(info, PAIRING_STATE_KEY, state);
 }
 
 pub(super) fn phone_refusal(problem: PhoneError) -> Stop {

@@ -110,7 +110,7 @@ impl TokenRules for Push {
         Some(state(info)).filter(|state| *state != ACTIVE)
     }
 
-    fn is_connected(&self, info: &TokenInfo) -> bool {
+    fn has_paired_device(&self, info: &TokenInfo) -> bool {
         state(info) != UNPAIRED
     }
 
@@ -180,7 +180,7 @@ impl TokenRules for Push {
         let stored = PushChallengeData::read(answered.data)?;
         let Ok(response) = serde_json::from_str::<PushResponse>(attempt.otp) else { return refused };
         let is_signed = match &stored.question {
-            Some(question) => privacyidea::has_signed(attempt, question, &response),
+            Some(question) => privacyidea::has_valid_signature(attempt, question, &response),
             None => linotp::has_valid_signature(attempt.token, &stored, &response),
         };
         let is_wrong_button =

@@ -52,7 +52,7 @@ impl TokenRules for Pw {
         let hash =
             parse_stored(&stored).ok_or(TokenError::Unusable("the stored password hash is malformed"))?;
         Ok(match attempt.keyring.verify_pin(&hash, attempt.otp)? {
-            true => Verification::Accepted(Proof::UNCOUNTED),
+            true => Verification::Accepted(Proof::NO_COUNTER),
             false => Verification::Refused(ResyncUpdate::Keep),
         })
     }
@@ -101,7 +101,7 @@ mod tests {
         let hash = PinHash { key: KeyId(7), salt: [1; 16], mac: [2; 32] };
         let text = stored_form(&hash);
         assert_eq!(parse_stored(text.expose().as_bytes()), Some(hash));
-        let bad = [
+        let malformed = [
             "",
             "secret",
             "pin-hash-1",
@@ -110,7 +110,7 @@ mod tests {
             &format!("{}:", text.expose()),
             &text.expose()[..text.expose().len() - 2],
         ];
-        for other in bad {
+        for other in malformed {
             assert_eq!(parse_stored(other.as_bytes()), None, "{other}");
         }
     }

@@ -189,7 +189,7 @@ impl TokenRules for Qr {
         Some(state(info)).filter(|state| *state != COMPLETE)
     }
 
-    fn is_connected(&self, info: &TokenInfo) -> bool {
+    fn has_paired_device(&self, info: &TokenInfo) -> bool {
         info.contains_key(PUBLIC_KEY)
     }
 

@@ -20,8 +20,8 @@ const USER: &str = "radius.user";
 const SECRET: &str = "radius.secret";
 
 impl Upstream for Radius {
-    const NAMES: (&'static str, &'static str) = ("radius", "LSRA");
-    const LOCAL_PIN: (&'static str, bool) = ("radius.local_checkpin", false);
+    const NAME_AND_PREFIX: (&'static str, &'static str) = ("radius", "LSRA");
+    const LOCAL_PIN_SETTING: (&'static str, bool) = ("radius.local_checkpin", false);
 
     /// The shared secret is hex-encoded and stored as the seed.
     fn set_up(
@@ -60,10 +60,15 @@ impl Upstream for Radius {
             transaction: remote_transaction_id(attempt),
             parameters: Vec::new(),
         };
-        let signs = attempt.settings.requires_message_authenticator();
+        let must_sign = attempt.settings.requires_message_authenticator();
         let secret = SecretText::new(secret);
-        let server =
-            RemoteServer::Radius { host, port, secret, nas_identifier, require_message_authenticator: signs };
+        let server = RemoteServer::Radius {
+            host,
+            port,
+            secret,
+            nas_identifier,
+            require_message_authenticator: must_sign,
+        };
         Ok(Question::ForwardLogin { servers: vec![server], login })
     }
 }

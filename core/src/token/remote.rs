@@ -37,24 +37,29 @@ const REALM: &str = "remote.realm";
 const RES_CONF: &str = "remote.resConf";
 
 /// `auth_info` has at most two entries: PIN and OTP.
-const LENGTHS_MAX: usize = 2;
+const OTP_LENGTHS_MAX: usize = 2;
 
 /// The default prompt, used if the remote server sends none.
 const PROMPT: &str = "Remote Otp: ";
 /// The default OTP length when the PIN is checked locally.
-const DIGITS_DEFAULT: u32 = 6;
+const DEFAULT_DIGITS: u32 = 6;
 
 /// The protocol-specific parts of token types that delegate to a remote server.
 pub(super) trait Upstream: Sync {
     /// The name of the type, and the prefix of its serials.
-    const NAMES: (&'static str, &'static str);
+    const NAME_AND_PREFIX: (&'static str, &'static str);
     /// LinOTP's token info key for the "check the PIN locally" flag, and the flag's default value.
-    const LOCAL_PIN: (&'static str, bool);
+    const LOCAL_PIN_SETTING: (&'static str, bool);
 
     const PROFILE: Profile = Profile {
         ignores_whitespace: false,
         is_challenged_by_pin: true,
-        ..Profile::new(Self::NAMES.0, Self::NAMES.0, Self::NAMES.1, LoginModes::Both)
+        ..Profile::new(
+            Self::NAME_AND_PREFIX.0,
+            Self::NAME_AND_PREFIX.0,
+            Self::NAME_AND_PREFIX.1,
+            LoginModes::Both,
+        )
     };
 
     /// Stores the server settings. Returns whether to check the PIN locally, if the request specifies it.
@@ -74,8 +79,8 @@ impl<T: Upstream> TokenRules for T {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        draft.token.digits = request.otplen.unwrap_or(DIGITS_DEFAULT);
-        let (key, default) = T::LOCAL_PIN;
+        draft.token.digits = request.otplen.unwrap_or(DEFAULT_DIGITS);
+        let (key, default) = T::LOCAL_PIN_SETTING;
         let checks_pin = self.set_up(cx, request, draft)?.unwrap_or(default);
         set(&mut draft.token.info, key, Some(if checks_pin { "1" } else { "0" }));
         Ok(())
@@ -83,10 +88,10 @@ impl<T: Upstream> TokenRules for T {
 
     fn checks_pin(&self, token: &TokenV1) -> bool {
         // Fall back to the default for invalid values.
-        match token.info.get(T::LOCAL_PIN.0) {
+        match token.info.get(T::LOCAL_PIN_SETTING.0) {
             Some(InfoValue::Text(text)) if !text.trim().is_empty() => text.trim() != "0",
             Some(InfoValue::Integer(number)) => *number != 0,
-            Some(InfoValue::Text(_) | InfoValue::Json(_)) | None => T::LOCAL_PIN.1,
+            Some(InfoValue::Text(_) | InfoValue::Json(_)) | None => T::LOCAL_PIN_SETTING.1,
         }
     }
 
@@ -120,8 +125,8 @@ impl<T: Upstream> TokenRules for T {
 }
 
 impl Upstream for Remote {
-    const NAMES: (&'static str, &'static str) = ("remote", "LSRE");
-    const LOCAL_PIN: (&'static str, bool) = ("remote.local_checkpin", true);
+    const NAME_AND_PREFIX: (&'static str, &'static str) = ("remote", "LSRE");
+    const LOCAL_PIN_SETTING: (&'static str, bool) = ("remote.local_checkpin", true);
 
     fn set_up(
         &self,
@@ -241,10 +246,10 @@ pub(crate) fn mask(info: &mut TokenInfo) {
 }
 
 fn endpoints(server: &str, path: &str, settings: &Settings) -> Vec<RemoteServer> {
-    let verifies = settings.verifies_remote_servers();
+    let verify_tls = settings.verifies_remote_servers();
     let all = servers(server).map(|base| {
         let base = if path.is_empty() { base } else { base.trim_end_matches('/') };
-        RemoteServer::Http { url: format!("{base}{path}"), verify_tls: verifies }
+        RemoteServer::Http { url: format!("{base}{path}"), verify_tls }
     });
     all.collect()
 }
@@ -290,7 +295,7 @@ fn reported_lengths(reply: &Value) -> Option<Vec<(String, u32)>> {
         let length = u32::try_from(pair.get(1)?.as_u64()?).ok()?;
         Some((pair.get(0)?.as_str()?.to_owned(), length))
     };
-    pairs.iter().take(LENGTHS_MAX).map(pair).collect()
+    pairs.iter().take(OTP_LENGTHS_MAX).map(pair).collect()
 }
 
 fn servers(text: &str) -> impl Iterator<Item = &str> {
@@ -315,7 +320,7 @@ fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         _ => return Ok(Verification::Refused(ResyncUpdate::Keep)),
     };
     Ok(match reply {
-        RemoteReply::Accepted => Verification::Accepted(Proof::UNCOUNTED),
+        RemoteReply::Accepted => Verification::Accepted(Proof::NO_COUNTER),
         RemoteReply::Rejected => Verification::Refused(ResyncUpdate::Keep),
         RemoteReply::Challenged { state, message } => relay_challenge(attempt, state, message),
         RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
@@ -324,7 +329,7 @@ fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
                 match text("/detail/transactionid") {
                     _ if is_success(&reply) => {
                         let lengths = reported_lengths(&reply);
-                        Verification::Accepted(Proof { lengths, ..Proof::UNCOUNTED })
+                        Verification::Accepted(Proof { lengths, ..Proof::NO_COUNTER })
                     }
                     Some(id) => relay_challenge(attempt, id, text("/detail/message").unwrap_or_default()),
                     None => Verification::Refused(ResyncUpdate::Keep),

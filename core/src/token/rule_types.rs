@@ -164,7 +164,7 @@ impl Proof {
     }
 
     /// The proof for types without a counter.
-    pub const UNCOUNTED: Self = Self::at(0);
+    pub const NO_COUNTER: Self = Self::at(0);
 }
 
 /// The result of checking an OTP.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::hmac::{hotp_of_token, is_last_code, parse_seed};
+use super::hmac::{hotp_for_token, is_last_code, parse_seed};
 use super::{
     Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification,
@@ -59,7 +59,7 @@ impl TokenRules for Sms {
         if until.is_some_and(|until| until < now) {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
-        let hotp = hotp_of_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
+        let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.count_window.into());
         // The OTP at counter 0 is never sent.
@@ -119,11 +119,11 @@ fn send_sms(
     cx: &mut Context<'_>,
     trigger: &Trigger<'_>,
     counter: u64,
-    when: DeliveryMode,
+    mode: DeliveryMode,
 ) -> Result<u64, Stop> {
     let otp = code(cx, trigger, counter)?;
     let outgoing = OtpMessage { channel: Channel::Sms, trigger, otp, address_key: PHONE };
-    send(cx, outgoing, when, |cx, recipient| sms_text(cx, recipient, trigger.options).map(MessageBody::Sms))?;
+    send(cx, outgoing, mode, |cx, recipient| sms_text(cx, recipient, trigger.options).map(MessageBody::Sms))?;
     let valid = cx.view.configuration().settings.number("SMSProviderTimeout", 300);
     let until = cx.facts.now.plus_seconds(valid.into()).seconds();
     let mut usage = (*cx.view.usage(trigger.serial)).clone();
@@ -140,7 +140,7 @@ pub(super) fn sent_challenge(trigger: &Trigger<'_>, message: String, data: Strin
 }
 
 pub(super) fn code(cx: &Context<'_>, trigger: &Trigger<'_>, counter: u64) -> Result<SecretText, Stop> {
-    let hotp = hotp_of_token(cx.facts.keyring, trigger.serial, trigger.token, HASH)?;
+    let hotp = hotp_for_token(cx.facts.keyring, trigger.serial, trigger.token, HASH)?;
     Ok(SecretText::from(hotp.code(counter).as_str()))
 }
 

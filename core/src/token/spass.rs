@@ -41,6 +41,6 @@ impl TokenRules for Spass {
 
     /// Always succeeds, because this token type has no OTP.
     fn verify(&self, _: &Attempt<'_>) -> Result<Verification, TokenError> {
-        Ok(Verification::Accepted(Proof::UNCOUNTED))
+        Ok(Verification::Accepted(Proof::NO_COUNTER))
     }
 }

@@ -20,13 +20,13 @@ use crate::{random_text, token_info};
 
 pub(super) struct Tan;
 
-const COUNT: usize = 10;
+const CODE_COUNT: usize = 10;
 /// With ten eight-digit codes, a guess succeeds with a probability of one in ten million.
 const DIGITS: u32 = 8;
 /// Users are warned when this many codes or fewer remain.
 const LOW_THRESHOLD: usize = 2;
 /// Tessera's usage info key for the indexes of used codes, one digit each.
-const USED: &str = "used_codes";
+const USED_CODES_KEY: &str = "used_codes";
 
 impl TokenRules for Tan {
     fn profile(&self) -> &'static Profile {
@@ -44,21 +44,21 @@ impl TokenRules for Tan {
         if request.seed.provided.is_some() {
             return Err(Refusal::invalid("otpkey", "recovery codes cannot be set manually").into());
         }
-        let mut codes: Vec<SecretText> = Vec::with_capacity(COUNT);
-        while codes.len() < COUNT {
+        let mut codes: Vec<SecretText> = Vec::with_capacity(CODE_COUNT);
+        while codes.len() < CODE_COUNT {
             let code = random_text::generate(&mut cx.random, DIGITS, "0123456789");
             if !codes.contains(&code) {
                 codes.push(code);
             }
         }
-        let mut stored = Vec::with_capacity(COUNT);
+        let mut stored = Vec::with_capacity(CODE_COUNT);
         for code in &codes {
             let salt = cx.random.bytes();
             stored.push(stored_form(&cx.facts.keyring.hash_pin(code.expose(), salt)?));
         }
         let lines: Vec<&str> = stored.iter().map(SecretText::expose).collect();
         draft.seed = Some(SecretText::new(lines.join("\n")));
-        draft.usage.info.remove(USED);
+        draft.usage.info.remove(USED_CODES_KEY);
         draft.token.digits = DIGITS;
         let plaintext: Vec<&str> = codes.iter().map(SecretText::expose).collect();
         draft.detail = vec![("codes", EnrollmentDetail::Json(json!(plaintext).to_string()))];
@@ -74,8 +74,8 @@ impl TokenRules for Tan {
                 let numbers = used.into_iter().chain([number]);
                 let value =
                     InfoValue::Text(numbers.map(|number| number.to_string()).collect::<String>().into());
-                let updates = vec![InfoUpdate { key: USED, value }];
-                return Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::UNCOUNTED }));
+                let updates = vec![InfoUpdate { key: USED_CODES_KEY, value }];
+                return Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::NO_COUNTER }));
             }
         }
         Ok(Verification::Refused(ResyncUpdate::Keep))
@@ -84,8 +84,8 @@ impl TokenRules for Tan {
     fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         // The most recently used index comes last.
-        let number =
-            token_info::text(&attempt.usage.info, USED).and_then(|used| used.chars().last()?.to_digit(10));
+        let number = token_info::text(&attempt.usage.info, USED_CODES_KEY)
+            .and_then(|used| used.chars().last()?.to_digit(10));
         let last =
             number.and_then(|number| stored.split(|byte| *byte == b'\n').nth(usize::try_from(number).ok()?));
         let Some(hash) = last.and_then(parse_stored) else { return Ok(false) };
@@ -99,13 +99,13 @@ impl TokenRules for Tan {
         usage: &mut UsageV1,
         _: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
-        let all: String = (0..COUNT).map(|number| number.to_string()).collect();
-        usage.info.insert(USED.into(), InfoValue::Text(all.into()));
+        let all: String = (0..CODE_COUNT).map(|number| number.to_string()).collect();
+        usage.info.insert(USED_CODES_KEY.into(), InfoValue::Text(all.into()));
         Ok(())
     }
 
     fn codes_left(&self, usage: &UsageV1) -> Option<usize> {
-        Some(COUNT.saturating_sub(used_indexes(usage).len()))
+        Some(CODE_COUNT.saturating_sub(used_indexes(usage).len()))
     }
 
     fn warning(&self, usage: &UsageV1) -> Option<String> {
@@ -120,6 +120,6 @@ impl TokenRules for Tan {
 
 /// Returns the indexes of the used codes.
 fn used_indexes(usage: &UsageV1) -> BTreeSet<usize> {
-    let digits = token_info::text(&usage.info, USED).unwrap_or_default().chars();
+    let digits = token_info::text(&usage.info, USED_CODES_KEY).unwrap_or_default().chars();
     digits.filter_map(|digit| digit.to_digit(10)).filter_map(|digit| usize::try_from(digit).ok()).collect()
 }

@@ -1,6 +1,6 @@
 //! `totp`: time-based OTP, RFC 6238.
 
-use super::hmac::{hotp_of, oath_uri, parse_hash, parse_seed, seed_bytes, set_oath_params};
+use super::hmac::{hotp_for_attempt, oath_uri, parse_hash, parse_seed, seed_len, set_oath_params};
 use super::{
     Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, UriNames, Verification,
@@ -60,13 +60,13 @@ impl TokenRules for Totp {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
+        let hotp = hotp_for_attempt(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::from_attempt(attempt)?;
         let window = attempt.token.count_window.into();
         Ok(match hotp.find(attempt.otp, window_around(clock.current, window, window)) {
             Some(step) if step < attempt.usage.next_counter => Verification::Refused(ResyncUpdate::Keep),
             Some(step) => clock.accept(step, ResyncUpdate::Keep),
-            None if attempt.settings.resyncs_automatically() => auto_resync(attempt, &hotp, &clock),
+            None if attempt.settings.auto_resync_enabled() => auto_resync(attempt, &hotp, &clock),
             None => Verification::Refused(ResyncUpdate::Keep),
         })
     }
@@ -76,7 +76,7 @@ impl TokenRules for Totp {
     }
 
     fn find_past_step(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenError> {
-        let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
+        let hotp = hotp_for_attempt(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::from_attempt(attempt)?;
         let steps = seconds / clock.step;
         let found = hotp.find(attempt.otp, window_around(clock.current, steps, 0));
@@ -85,7 +85,7 @@ impl TokenRules for Totp {
 
     /// Adds the time shift, to be consistent with logins. LinOTP subtracts it when listing OTPs.
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
-        let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
+        let hotp = hotp_for_attempt(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::from_attempt(attempt)?;
         let shift = attempt.usage.time_shift;
         let value = |step: u64| {
@@ -97,7 +97,7 @@ impl TokenRules for Totp {
     }
 
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
-        let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
+        let hotp = hotp_for_attempt(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::from_attempt(attempt)?;
         let sync = attempt.token.sync_window.into();
         let second = hotp.find(pair.second, window_around(clock.current, sync, sync));
@@ -105,12 +105,12 @@ impl TokenRules for Totp {
             .current
             .checked_sub(1)
             .and_then(|before| hotp.find(pair.first, window_around(before, sync, sync)));
-        let consecutive = |first: &u64, second: u64| {
+        let are_consecutive = |first: &u64, second: u64| {
             *first >= attempt.usage.next_counter && first.checked_add(1) == Some(second)
         };
-        let found = second.filter(|second| first.is_some_and(|first| consecutive(&first, *second)));
+        let found = second.filter(|second| first.is_some_and(|first| are_consecutive(&first, *second)));
         Ok(found.and_then(|step| {
-            let shift = clock.shift_to_middle_of(step)?;
+            let shift = clock.shift_for_step(step)?;
             Some(Proof { time_shift: Some(shift), ..Proof::at(step) })
         }))
     }
@@ -122,7 +122,7 @@ impl TokenRules for Totp {
         window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
         let step = stored_step(token)?.unwrap_or_else(|| default_step(window.settings));
-        let current = step_at(window.now.seconds(), usage.time_shift, step).ok_or(BAD_STEP)?;
+        let current = step_at(window.now.seconds(), usage.time_shift, step).ok_or(INVALID_STEP)?;
         usage.next_counter = usage.next_counter.max(current.saturating_add(1));
         usage.auto_resync = None;
         Ok(())
@@ -135,7 +135,7 @@ impl TokenRules for Totp {
         seconds: u64,
     ) -> Result<(), Refusal> {
         if !matches!(seconds, 30 | 60) {
-            return Err(bad_step(seconds));
+            return Err(invalid_step(seconds));
         }
         let old = stored_step(token).map_err(|error| Refusal::Other(error.to_string()))?.unwrap_or(30);
         let rescaled = u128::from(usage.next_counter) * u128::from(old) / u128::from(seconds);
@@ -154,7 +154,7 @@ impl TokenRules for Totp {
     ) -> Result<Option<SecretText>, Refusal> {
         let step = stored_step(token).map_err(|error| Refusal::Other(error.to_string()))?.unwrap_or(30);
         if !matches!(step, 30 | 60) {
-            return Err(bad_step(step));
+            return Err(invalid_step(step));
         }
         oath_uri(token, seed, names, MovingFactor::Period(step)).map(Some)
     }
@@ -174,7 +174,7 @@ impl Clock {
     fn from_attempt(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
         let step = stored_step(attempt.token)?.unwrap_or_else(|| default_step(attempt.settings));
         let now = attempt.now.seconds();
-        let current = step_at(now, attempt.usage.time_shift, step).ok_or(BAD_STEP)?;
+        let current = step_at(now, attempt.usage.time_shift, step).ok_or(INVALID_STEP)?;
         Ok(Self { now, step, current })
     }
 
@@ -189,7 +189,7 @@ impl Clock {
     }
 
     /// Returns the shift that places the device's current time in the middle of `step`.
-    fn shift_to_middle_of(&self, step: u64) -> Option<i64> {
+    fn shift_for_step(&self, step: u64) -> Option<i64> {
         let length = i128::from(self.step);
         let middle = i128::from(step).checked_mul(length)?.checked_add(length / 2)?;
         i64::try_from(middle.checked_sub(i128::from(self.now))?).ok()
@@ -217,9 +217,9 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
     }
 }
 
-const BAD_STEP: InvalidTokenInfo = InvalidTokenInfo { key: "timeStep", expected: "a number of seconds" };
+const INVALID_STEP: InvalidTokenInfo = InvalidTokenInfo { key: "timeStep", expected: "a number of seconds" };
 
-fn bad_step(seconds: u64) -> Refusal {
+fn invalid_step(seconds: u64) -> Refusal {
     Refusal::invalid("timeStep", format!("{seconds} is neither 30 nor 60"))
 }
 
@@ -227,7 +227,7 @@ fn bad_step(seconds: u64) -> Refusal {
 fn stored_step(token: &TokenV1) -> Result<Option<u64>, InvalidTokenInfo> {
     match token_info::integer(&token.info, "timeStep")? {
         None => Ok(None),
-        Some(step) => u64::try_from(step).ok().filter(|step| *step > 0).map(Some).ok_or(BAD_STEP),
+        Some(step) => u64::try_from(step).ok().filter(|step| *step > 0).map(Some).ok_or(INVALID_STEP),
     }
 }
 
@@ -236,7 +236,7 @@ fn default_step(settings: &Settings) -> u64 {
 }
 
 fn generated_seed_len(hash_name: &str) -> Result<usize, Refusal> {
-    parse_hash(hash_name).map(seed_bytes).ok_or_else(|| {
+    parse_hash(hash_name).map(seed_len).ok_or_else(|| {
         Refusal::invalid(
             "hashlib",
             format!("cannot generate a seed for '{hash_name}'; expected sha1, sha256 or sha512"),

@@ -82,8 +82,8 @@ impl TokenRules for U2f {
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let info = &trigger.token.info;
-        let registered = token_info::text(info, HANDLE).zip(token_info::text(info, APP_ID));
-        let Some((handle, app_id)) = registered else {
+        let registration = token_info::text(info, HANDLE).zip(token_info::text(info, APP_ID));
+        let Some((handle, app_id)) = registration else {
             return Err(Refusal::Other("the security key is not registered yet".to_owned()).into());
         };
         let challenge = challenge_text(&cx.random.bytes());
@@ -92,7 +92,7 @@ impl TokenRules for U2f {
             "challenge": challenge, "version": VERSION, "keyHandle": handle, "appId": app_id,
         });
         // Provide the same request in the Web Authentication format.
-        let by_browser = json!({
+        let webauthn_request = json!({
             "challenge": challenge.trim_end_matches('='),
             "timeout": validity_seconds(&settings.settings, trigger.token).saturating_mul(1000),
             "rpId": domain_of(app_id),
@@ -106,14 +106,14 @@ impl TokenRules for U2f {
             data: json!({ "challenge": challenge, "facets": facets, "signrequest": request }).to_string(),
             attributes: vec![
                 ("signrequest", Attribute::Json(request.to_string())),
-                ("publicKey", Attribute::Json(by_browser.to_string())),
+                ("publicKey", Attribute::Json(webauthn_request.to_string())),
             ],
         })
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
-        let last_counter = counter_of(attempt.token, attempt.usage)?;
+        let last_counter = stored_counter(attempt.token, attempt.usage)?;
         match verify_response(attempt, answered)? {
             Ok(counter) => Ok(check_counter(attempt, answered, last_counter, counter)),
             Err(error) => Ok(Verification::Rejected { reason: error.to_string(), is_cloned: false }),
@@ -130,7 +130,7 @@ impl TokenRules for U2f {
         Ok(())
     }
 
-    fn is_connected(&self, info: &TokenInfo) -> bool {
+    fn has_paired_device(&self, info: &TokenInfo) -> bool {
         info.contains_key(PUBLIC_KEY)
     }
 
@@ -138,7 +138,7 @@ impl TokenRules for U2f {
         Some(json!({
             "public_key": token_info::text(&token.info, PUBLIC_KEY)?,
             "key_handle": token_info::text(&token.info, HANDLE)?,
-            "counter": counter_of(token, usage).ok()?,
+            "counter": stored_counter(token, usage).ok()?,
             "app_id": token_info::text(&token.info, APP_ID)?,
         }))
     }
@@ -149,7 +149,7 @@ fn invalid(name: &str, problem: &str) -> Stop {
 }
 
 /// Returns the counter from the last login, or from registration if there has been no login.
-fn counter_of(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenError> {
+fn stored_counter(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenError> {
     let counter = match token_info::integer(&usage.info, COUNTER)? {
         Some(counter) => Some(counter),
         None => token_info::integer(&token.info, COUNTER)?,
@@ -255,10 +255,10 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Resul
     let expected = ExpectedClientData { challenge: &challenge, facets: &facets, app_id: &app_id };
     expected.check(&client_data, &["navigator.id.finishEnrollment"]).map_err(refuse)?;
     let message = base64url::decode(&sent.registration_data).unwrap_or_default();
-    let registered = register(&message, &app_id, &client_data).map_err(refuse)?;
+    let registration = register(&message, &app_id, &client_data).map_err(refuse)?;
     let info = &mut draft.token.info;
-    set_text(info, HANDLE, &base64url::encode(registered.handle));
-    set_text(info, PUBLIC_KEY, &data_encoding::BASE64URL.encode(registered.public_key));
+    set_text(info, HANDLE, &base64url::encode(registration.handle));
+    set_text(info, PUBLIC_KEY, &data_encoding::BASE64URL.encode(registration.public_key));
     info.insert(COUNTER.into(), InfoValue::Text("0".into()));
     set_text(info, PHASE, "authentication");
     info.remove(CHALLENGE);
@@ -311,15 +311,16 @@ fn verify_response(
 fn check_counter(
     attempt: &Attempt<'_>,
     answered: AnsweredChallenge<'_>,
-    known: u64,
+    last_counter: u64,
     counter: u32,
 ) -> Verification {
-    let has_wrapped = known >= u64::from(u32::MAX) + 1 - WRAP_MARGIN && u64::from(counter) <= WRAP_MARGIN;
-    if u64::from(counter) <= known && !has_wrapped {
+    let has_wrapped =
+        last_counter >= u64::from(u32::MAX) + 1 - WRAP_MARGIN && u64::from(counter) <= WRAP_MARGIN;
+    if u64::from(counter) <= last_counter && !has_wrapped {
         let last = token_info::text(&attempt.usage.info, LAST_AUTH_AT).unwrap_or_default();
         let was_cloned = *format_timestamp(answered.issued_at) > *last;
-        let consequence = if was_cloned { ": the key was cloned, so the token is disabled" } else { "" };
-        let reason = format!("the key's counter went from {known} to {counter}{consequence}");
+        let suffix = if was_cloned { ": the key was cloned, so the token is disabled" } else { "" };
+        let reason = format!("the key's counter went from {last_counter} to {counter}{suffix}");
         return Verification::Rejected { reason, is_cloned: was_cloned };
     }
     let updates = vec![

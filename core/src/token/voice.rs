@@ -3,7 +3,7 @@
 //! Each call uses a random counter, which is stored in the challenge.
 
 use super::email::sent_counter;
-use super::hmac::hotp_of_token;
+use super::hmac::hotp_for_token;
 use super::sms::{PHONE, non_blank, sent_challenge};
 use super::{
     Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
@@ -53,10 +53,10 @@ impl TokenRules for Voice {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let hotp = hotp_of_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
+        let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let call_counter = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
         Ok(match call_counter {
-            Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::UNCOUNTED),
+            Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::NO_COUNTER),
             Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
         })
     }
@@ -68,7 +68,7 @@ impl TokenRules for Voice {
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let counter = u64::from_be_bytes(cx.random.bytes());
-        let hotp = hotp_of_token(cx.facts.keyring, trigger.serial, trigger.token, HASH)?;
+        let hotp = hotp_for_token(cx.facts.keyring, trigger.serial, trigger.token, HASH)?;
         let otp = SecretText::from(hotp.code(counter).as_str());
         let outgoing = OtpMessage { channel: Channel::Voice, trigger, otp, address_key: PHONE };
         send(cx, outgoing, DeliveryMode::BeforeReply, |cx, recipient| {

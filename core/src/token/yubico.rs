@@ -198,8 +198,8 @@ mod tests {
         assert_eq!(check("REPLAYED_OTP", "d6wpWKw9UayYIGJfR66qf8Qllcg=", ""), Some(false));
         assert_eq!(check("OK", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "OK requires OTP and nonce");
         assert_eq!(check("BAD_OTP", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "tampered");
-        let another = "LGnreWOkM+y3jVKpvL9tvFBfF0w=";
-        assert_eq!(check("BAD_OTP", another, "nonce=another\r\n"), None, "reply to another request");
+        let other_signature = "LGnreWOkM+y3jVKpvL9tvFBfF0w=";
+        assert_eq!(check("BAD_OTP", other_signature, "nonce=another\r\n"), None, "reply to another request");
     }
 
     const SIGNED_OK: &str = "wAkSCXBszAsgFYZpZY+zhhviOz4=";

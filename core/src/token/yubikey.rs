@@ -10,7 +10,7 @@ use super::{
     Attempt, InfoUpdate, LoginModes, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification, seed_text,
 };
-use crate::algo::yubikey::{OTP_CHARS, OtpPayload, SESSION_COUNTS, decrypt, is_modhex};
+use crate::algo::yubikey::{OTP_CHARS, OTPS_PER_SESSION, OtpPayload, decrypt, is_modhex};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
@@ -27,9 +27,9 @@ const PUBLIC_ID: &str = "public_uid";
 
 const KEY_BYTES: usize = 16;
 /// The OTP length if the public ID is unknown. Assumes the usual 16-character ID.
-const CHARS_DEFAULT: u32 = 48;
+const DEFAULT_OTP_LEN: u32 = 48;
 /// The OTP length of a key without a public identity.
-const CHARS_WITHOUT_PUBLIC_ID: u32 = 32;
+const LEN_WITHOUT_PUBLIC_ID: u32 = 32;
 /// Maximum length of a public ID in modhex characters (16 bytes).
 const PUBLIC_ID_MAX: usize = 32;
 
@@ -76,7 +76,7 @@ impl TokenRules for Yubikey {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         let value = InfoValue::Text(HEXLOWER.encode(&token.private_id).into());
-        let updates = known_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });
+        let updates = stored_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });
         let updates = updates.into_iter().collect();
         Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::at(token.counter) }))
     }
@@ -105,7 +105,7 @@ impl TokenRules for Yubikey {
         usage: &mut UsageV1,
         window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
-        let skipped = window.counters.saturating_mul(SESSION_COUNTS);
+        let skipped = window.counters.saturating_mul(OTPS_PER_SESSION);
         usage.next_counter = usage.next_counter.saturating_add(skipped);
         Ok(())
     }
@@ -131,14 +131,14 @@ fn decode_otp(attempt: &Attempt<'_>, otp: &str) -> Result<Option<OtpPayload>, To
     };
     // Treat malformed input or a bad checksum as a wrong OTP rather than an error.
     let Ok(token) = decrypt(&key, encrypted) else { return Ok(None) };
-    let same_device = known_private_id(attempt).is_none_or(|known| {
+    let same_device = stored_private_id(attempt).is_none_or(|known| {
         constant_time_eq(known.as_bytes(), HEXLOWER.encode(&token.private_id).as_bytes())
     });
     Ok(same_device.then_some(token))
 }
 
 /// Returns the private ID, which is learned at login or set by an administrator or import.
-fn known_private_id<'a>(attempt: &Attempt<'a>) -> Option<&'a str> {
+fn stored_private_id<'a>(attempt: &Attempt<'a>) -> Option<&'a str> {
     let text = |info: &'a TokenInfo| token_info::text(info, PRIVATE_ID);
     text(&attempt.usage.info).or_else(|| text(&attempt.token.info))
 }
@@ -146,7 +146,7 @@ fn known_private_id<'a>(attempt: &Attempt<'a>) -> Option<&'a str> {
 /// Returns the OTP length. An empty `public_id` means that the key is known to send no prefix.
 fn otp_length(requested: Option<u32>, public_id: Option<&str>) -> Result<u32, Refusal> {
     let Some(id) = public_id.filter(|id| !id.is_empty()) else {
-        let default = if public_id.is_some() { CHARS_WITHOUT_PUBLIC_ID } else { CHARS_DEFAULT };
+        let default = if public_id.is_some() { LEN_WITHOUT_PUBLIC_ID } else { DEFAULT_OTP_LEN };
         return match requested.unwrap_or(default) {
             chars @ 32..=64 => Ok(chars),
             chars => Err(Refusal::invalid("otplen", format!("{chars} is not between 32 and 64"))),

@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 const FLAG_USER_PRESENT: u8 = 0x01;
 const FLAG_USER_VERIFIED: u8 = 0x04;
 /// The flag for attested credential data.
-const CREDENTIAL: u8 = 0x40;
+const FLAG_ATTESTED_DATA: u8 = 0x40;
 
 /// One credential on a device.
 pub(crate) struct Authenticator {
@@ -17,7 +17,7 @@ pub(crate) struct Authenticator {
     /// The signature counter for the next response.
     pub(crate) counter: u32,
     /// Whether the authenticator performs user verification.
-    pub(crate) verifies: bool,
+    pub(crate) verifies_user: bool,
     /// The origin of the requesting page.
     pub(crate) origin: String,
     user_handle: Option<String>,
@@ -41,7 +41,7 @@ impl Authenticator {
     pub(crate) fn new(number: u8) -> Self {
         let key = Ed25519KeyPair::from_seed_unchecked(&[number; 32]).unwrap();
         let origin = "https://portal.example.org".to_owned();
-        Self { key, id: vec![number; 20], counter: 1, verifies: true, origin, user_handle: None }
+        Self { key, id: vec![number; 20], counter: 1, verifies_user: true, origin, user_handle: None }
     }
 
     fn client_data(&self, purpose: &str, challenge: &Value) -> Vec<u8> {
@@ -52,7 +52,7 @@ impl Authenticator {
     }
 
     fn data(&self, rp_id: &Value, flags: u8) -> Vec<u8> {
-        let verified = if self.verifies { FLAG_USER_VERIFIED } else { 0 };
+        let verified = if self.verifies_user { FLAG_USER_VERIFIED } else { 0 };
         let mut data = Sha256::digest(rp_id.as_str().unwrap()).to_vec();
         data.push(FLAG_USER_PRESENT | verified | flags);
         data.extend(self.counter.to_be_bytes());
@@ -62,7 +62,7 @@ impl Authenticator {
     /// Simulates `navigator.credentials.create`.
     pub(crate) fn create(&mut self, options: &Value) -> String {
         self.user_handle = options["user"]["id"].as_str().map(str::to_owned);
-        let mut data = self.data(&options["rp"]["id"], CREDENTIAL);
+        let mut data = self.data(&options["rp"]["id"], FLAG_ATTESTED_DATA);
         data.extend([7; 16]);
         data.extend(u16::try_from(self.id.len()).unwrap().to_be_bytes());
         data.extend(&self.id);

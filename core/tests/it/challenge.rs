@@ -14,7 +14,7 @@ use tessera_core::token::init::Init;
 
 use crate::state::TestState;
 use crate::tokens::{
-    OTPS, RFC_OTPS, RFC_SEED, SEED, answer_request, check, check_request, enroll, init, pin_policy, run,
+    OTPS, RFC_OTPS, RFC_SEED, SEED, answer_request, check, check_request, enroll, init, run, set_pin_policy,
     some, status_request, transaction_request, with_token,
 };
 
@@ -26,7 +26,7 @@ fn state(both: bool) -> TestState {
     if both {
         enroll(&mut state, &init("B", RFC_SEED, "", "alice"));
     }
-    pin_policy(&mut state, "otppin=password, challenge_response=*");
+    set_pin_policy(&mut state, "otppin=password, challenge_response=*");
     state
 }
 
@@ -168,7 +168,7 @@ fn unrelated_transaction_id_is_ignored() {
     let mut state = state(false);
     let transaction = single_id(trigger(&mut state));
     enroll(&mut state, &init("A", SEED, "pin", "alice"));
-    pin_policy(&mut state, "otppin=token_pin");
+    set_pin_policy(&mut state, "otppin=token_pin");
     let stale = "98765432101234567";
     assert!(run(&mut state, &answer_request("alice", &format!("pin{}", OTPS[0]), stale)).accepted);
     assert!(!run(&mut state, &answer_request("alice", OTPS[1], stale)).accepted);

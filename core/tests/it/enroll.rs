@@ -181,7 +181,7 @@ fn seed_needs_exactly_one_source() {
 }
 
 #[test]
-fn unusable_seeds_are_refused() {
+fn rejects_invalid_seeds() {
     for token_type in ["hmac", "totp"] {
         let with_seed =
             |seed: &str| Init { token_type: Some(token_type.to_owned()), ..init("A", seed, "", "") };

@@ -50,7 +50,7 @@ fn stored_reply_requires_the_same_request_and_client() {
     let mut state = alice_with_token();
     let submitted = format!("pin{}", OTPS[0]);
     assert!(accepted(&mut state, &with_key("k1", &submitted)));
-    let reused = Err(Refusal::KeyReused(REPLY_TTL_SECONDS));
+    let reuse_error = Err(Refusal::KeyReused(REPLY_TTL_SECONDS));
     let others = [
         check_request("alice", "pin000000"),
         check_request("bob", &submitted),
@@ -61,12 +61,12 @@ fn stored_reply_requires_the_same_request_and_client() {
     for request in others {
         let before = state.usage("A").clone();
         let answer = state.run(&Check { idempotency_key: Some("k1".to_owned()), ..request });
-        assert_eq!(answer.map(|verdict| verdict.accepted), reused);
+        assert_eq!(answer.map(|verdict| verdict.accepted), reuse_error);
         assert_eq!(*state.usage("A"), *before);
     }
     let by_serial = CheckSerial(Check { idempotency_key: some("k1"), ..serial_request("A", &submitted).0 });
     let answer = state.run(&by_serial);
-    assert_eq!(answer.map(|verdict| verdict.accepted), reused);
+    assert_eq!(answer.map(|verdict| verdict.accepted), reuse_error);
 
     state.caller.client = "192.0.2.8".to_owned();
     assert!(

@@ -6,7 +6,7 @@ use tessera_core::import::pskc::{Protection, parse_feitian};
 use tessera_core::import::{dpw, etoken, oath_csv, pskc, safenet, yubikey_csv};
 use tessera_core::secret::SecretText;
 
-fn read_all(text: &str) {
+fn parse_all_formats(text: &str) {
     let _ = oath_csv::parse(text);
     let _ = dpw::parse(text);
     let _ = yubikey_csv::parse(text, &mut Random::new(&[1; 32]));
@@ -73,13 +73,13 @@ fn file_fragment() -> impl Strategy<Value = String> {
 proptest! {
     #[test]
     fn importers_never_panic(pieces in proptest::collection::vec(file_fragment(), 0..60)) {
-        read_all(&pieces.concat());
+        parse_all_formats(&pieces.concat());
     }
 }
 
 /// Oversized input is rejected early, before it takes noticeable time or memory.
 #[test]
-fn hostile_files_are_refused() {
+fn rejects_malicious_files() {
     let nested = "<a>".repeat(1_000_000);
     let line = "x".repeat(20_000_000);
     let billion_laughs =

@@ -13,15 +13,15 @@ use tessera_core::token::init::Init;
 use crate::policies::site::p;
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE, OTPS, SEED, alice_with_token, check, check_serial, enroll, expect, init, seedless, some,
-    with_token,
+    ALICE_SUCCESS, OTPS, SEED, alice_with_token, check, check_serial, enroll, expect, init, seedless_init,
+    some, with_token,
 };
 
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 const DAY: u64 = 24 * HOUR;
 const LOCKED: &str = "Failcounter exceeded";
-const WRONG: &str = "wrong otp value";
+const WRONG_OTP: &str = "wrong otp value";
 
 /// Sets up Alice's token `A`, whose first lock lasts 15 minutes.
 fn state() -> TestState {
@@ -42,7 +42,7 @@ fn wait(state: &mut TestState, seconds: u64) {
 #[track_caller]
 fn guess(state: &mut TestState, times: u32) {
     for _ in 0..times {
-        expect(state, "alice", "pin000000", false, WRONG);
+        expect(state, "alice", "pin000000", false, WRONG_OTP);
     }
 }
 
@@ -70,7 +70,7 @@ fn login_succeeds_after_the_lock_expires() {
     wait(&mut state, 15 * MINUTE - 1);
     expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     wait(&mut state, 1);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
     let usage = state.usage("A");
     assert_eq!((usage.fail_count, usage.info.len()), (0, 0), "a success clears the lock state");
 }
@@ -87,13 +87,13 @@ fn lock_duration_doubles_up_to_a_day() {
         guess(&mut state, TRIES_AFTER_LOCK);
     }
     wait(&mut state, DAY);
-    expect(&mut state, "alice", &valid_pass(3), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(3), true, ALICE_SUCCESS);
     guess(&mut state, 10);
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(15 * MINUTE), "the success reset the backoff");
 }
 
 #[test]
-fn a_guess_during_the_lock_does_not_lengthen_it() {
+fn guess_while_locked_does_not_extend_the_lock() {
     let mut state = state();
     guess(&mut state, 10);
     assert!(state.last_audit().info.contains("token A is locked until 2026-11-21 20:45:00 UTC"));
@@ -103,7 +103,7 @@ fn a_guess_during_the_lock_does_not_lengthen_it() {
     }
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(MINUTE));
     wait(&mut state, MINUTE);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn lock_lasts_until_reset_by_default() {
     assert_eq!((usage.fail_count, usage.info.len()), (11, 0), "no lock state is stored");
     assert_eq!(token_row(&mut state, "A").locked_until, None);
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
 }
 
 /// A new lock duration also applies to tokens that are already locked, starting at the next login.
@@ -129,7 +129,7 @@ fn permanent_lock_gets_an_expiry_at_the_next_login() {
     expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(15 * MINUTE));
     wait(&mut state, 15 * MINUTE);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
 }
 
 #[test]
@@ -265,7 +265,7 @@ fn changing_the_failure_limit_updates_the_lock() {
     expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     assert_eq!(token_row(&mut state, "A").locked_until, None, "a limit of zero locks permanently");
     set(&mut state, 1);
-    expect(&mut state, "alice", "pin000000", false, WRONG);
+    expect(&mut state, "alice", "pin000000", false, WRONG_OTP);
     expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
 }
 
@@ -290,7 +290,7 @@ fn older_node_keeps_the_lock_and_grants_no_extra_attempts() {
 #[test]
 fn forward_target_uses_its_owners_lockout_policy() {
     let mut state = with_token(&init("B", SEED, "bob-pin", "bob"));
-    enroll(&mut state, &Init { forward_serial: some("B"), ..seedless("forward", "A", "pin", "alice") });
+    enroll(&mut state, &Init { forward_serial: some("B"), ..seedless_init("forward", "A", "pin", "alice") });
     policy(&mut state, "a", "lock_ends=1h", "alice", "corp");
     policy(&mut state, "b", "lock_ends=2h", "bob", "corp");
     guess(&mut state, 10);
@@ -299,7 +299,7 @@ fn forward_target_uses_its_owners_lockout_policy() {
         (Some(HOUR), Some(2 * HOUR))
     );
     wait(&mut state, HOUR);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
     assert_eq!(remaining_lock_seconds(&mut state, "B"), None, "a success clears the target's failures");
     assert!(check(&mut state, "bob", &format!("bob-pin{}", OTPS[1])));
 }

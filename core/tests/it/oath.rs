@@ -6,7 +6,7 @@ use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_core::facts::Random;
 
-const SEEDS: usize = 1000;
+const SEED_COUNT: usize = 1000;
 /// The number of additional time steps for which `oathtool` prints an OTP.
 const EXTRA_STEPS: u64 = 9;
 
@@ -15,7 +15,7 @@ const EXTRA_STEPS: u64 = 9;
 #[ignore = "servers: needs oathtool"]
 fn values_agree_with_oathtool() {
     let mut random = Random::new(&[42; 32]);
-    for number in 0..SEEDS {
+    for number in 0..SEED_COUNT {
         let (hash, mode) = [
             (HashAlgorithm::Sha1, "sha1"),
             (HashAlgorithm::Sha256, "sha256"),
@@ -30,9 +30,9 @@ fn values_agree_with_oathtool() {
         let expected = oathtool(mode, digits, step, time, &seed);
         let hotp = Hotp::new(&seed, hash, digits).unwrap();
         let first = time / step;
-        let ours: Vec<String> =
+        let actual: Vec<String> =
             (first..=first + EXTRA_STEPS).map(|counter| hotp.code(counter).as_str().to_owned()).collect();
-        assert_eq!(ours, expected, "{mode} {digits} digits {step} s at {time}, seed {seed:02x?}");
+        assert_eq!(actual, expected, "{mode} {digits} digits {step} s at {time}, seed {seed:02x?}");
     }
 }
 

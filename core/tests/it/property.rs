@@ -51,7 +51,7 @@ fn event() -> impl Strategy<Value = Event> {
 }
 
 /// A device and the server it logs in to.
-struct Run {
+struct Harness {
     state: TestState,
     device: Hotp,
     time_based: bool,
@@ -59,7 +59,7 @@ struct Run {
     accepted: Vec<u64>,
 }
 
-impl Run {
+impl Harness {
     fn new(token_type: &str) -> Self {
         let request = Init {
             token_type: Some(token_type.to_owned()),
@@ -135,7 +135,7 @@ proptest! {
         token_type in select(vec!["hmac", "totp"]),
         events in proptest::collection::vec(event(), 1..40),
     ) {
-        let mut run = Run::new(token_type);
+        let mut run = Harness::new(token_type);
         let mut used = BTreeSet::new();
         for event in events {
             let before = run.state.usage("A").next_counter;
@@ -160,13 +160,13 @@ proptest! {
         distance in -40_i64..40,
         window in 0_u32..20,
     ) {
-        let mut run = Run::new(token_type);
+        let mut run = Harness::new(token_type);
         run.state.change_token("A", |token| token.count_window = window);
         run.state.change_usage("A", |usage| usage.next_counter = 100);
         let counter = run.counter(distance);
         let ahead = distance < i64::from(window);
-        let behind = distance >= if run.time_based { -i64::from(window) } else { 0 };
-        prop_assert_eq!(run.login("pin", counter), ahead && behind);
+        let within_lower_bound = distance >= if run.time_based { -i64::from(window) } else { 0 };
+        prop_assert_eq!(run.login("pin", counter), ahead && within_lower_bound);
     }
 
     /// Event-based: the first OTP lies in `[Count, Count + SyncWindow)`. Time-based: the first lies in
@@ -178,7 +178,7 @@ proptest! {
         window in 0_u32..30,
         counter_offset in -50_i64..50,
     ) {
-        let mut run = Run::new(token_type);
+        let mut run = Harness::new(token_type);
         run.state.change_token("A", |token| token.sync_window = window);
         let max_distance = i64::from(window);
         let expected = if run.time_based {
@@ -204,8 +204,8 @@ proptest! {
         first in 0_i64..9,
         second in 0_i64..9,
     ) {
-        let mut run = Run::new(token_type);
-        let request = |run: &Run, distance| {
+        let mut run = Harness::new(token_type);
+        let request = |run: &Harness, distance| {
             check_request("alice", &format!("pin{}", run.otp(run.counter(distance))))
         };
         let (early, late) = (request(&run, first), request(&run, second));
@@ -220,7 +220,7 @@ proptest! {
     /// Any concurrent change to the token or the configuration forces the login to be retried.
     #[test]
     fn login_conflicts_with_a_concurrent_change(change in 0_u8..6) {
-        let mut run = Run::new("hmac");
+        let mut run = Harness::new("hmac");
         let request = check_request("alice", &format!("pin{}", run.otp(0)));
         let decision = run.state.decide(&request);
         match change {

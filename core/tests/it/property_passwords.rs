@@ -53,7 +53,7 @@ fn event() -> impl Strategy<Value = Event> {
 }
 
 /// The state under test, and the model's view of it.
-struct Run {
+struct Harness {
     state: TestState,
     kind: TokenKind,
     failures: u32,
@@ -67,7 +67,7 @@ fn yubikey(number: usize) -> String {
     format!("vvincredible{}", "cbdefghijklnrtuv".chars().cycle().skip(number).take(32).collect::<String>())
 }
 
-impl Run {
+impl Harness {
     fn new(kind: TokenKind) -> Self {
         let (name, seed) = match kind {
             TokenKind::Pw | TokenKind::PwOnce => ("pw", "geheim"),
@@ -97,7 +97,7 @@ impl Run {
         dpw::code(b"12341234123412341234123412341234", date, 6).unwrap()
     }
 
-    fn correct(&self, number: usize) -> String {
+    fn valid_pass(&self, number: usize) -> String {
         match self.kind {
             TokenKind::Pw | TokenKind::PwOnce => "geheim".to_owned(),
             TokenKind::Spass | TokenKind::SpassOnce => String::new(),
@@ -106,7 +106,7 @@ impl Run {
         }
     }
 
-    fn wrong(&self, days_ago: u64) -> String {
+    fn wrong_pass(&self, days_ago: u64) -> String {
         match self.kind {
             TokenKind::Pw | TokenKind::PwOnce => "geheiM".to_owned(),
             TokenKind::Spass | TokenKind::SpassOnce => "x".to_owned(),
@@ -145,7 +145,7 @@ impl Run {
         match event {
             Event::Correct(number) => {
                 self.prepare(number);
-                let pass = format!("pin{}", self.correct(number));
+                let pass = format!("pin{}", self.valid_pass(number));
                 let is_checked = self.failures < FAILURES_MAX;
                 let is_correct = self.kind != TokenKind::Yubico || !self.seen.contains(&number);
                 if is_checked {
@@ -154,14 +154,14 @@ impl Run {
                 self.login(&pass, is_correct)
             }
             Event::Wrong(days_ago) => {
-                let value = self.wrong(days_ago);
+                let value = self.wrong_pass(days_ago);
                 // There is a one-in-a-million chance that two days have the same password.
-                let is_correct = self.kind == TokenKind::Dpw && value == self.correct(0);
+                let is_correct = self.kind == TokenKind::Dpw && value == self.valid_pass(0);
                 self.login(&format!("pin{value}"), is_correct)
             }
             Event::WrongPin => {
                 self.prepare(0);
-                let pass = format!("nip{}", self.correct(0));
+                let pass = format!("nip{}", self.valid_pass(0));
                 self.login(&pass, false)
             }
             Event::ResetFailures => {
@@ -185,7 +185,7 @@ proptest! {
         kind in select(vec![TokenKind::Pw, TokenKind::PwOnce, TokenKind::Spass, TokenKind::SpassOnce, TokenKind::Dpw, TokenKind::Yubico]),
         events in proptest::collection::vec(event(), 1..30),
     ) {
-        let mut run = Run::new(kind);
+        let mut run = Harness::new(kind);
         for event in events {
             let before = run.state.usage("A").next_counter;
             let (accepted, expected) = run.apply(event);

@@ -53,14 +53,14 @@ fn event() -> impl Strategy<Value = Event> {
 }
 
 /// A device and the server it logs in to.
-struct Run {
+struct Harness {
     state: TestState,
     kind: TokenKind,
     /// The counter or time step of each accepted OTP.
     accepted: Vec<u64>,
 }
 
-impl Run {
+impl Harness {
     fn new(kind: TokenKind) -> Self {
         let (name, seed) = match kind {
             TokenKind::Motp => ("motp", "0123456789abcdef"),
@@ -168,7 +168,7 @@ proptest! {
         kind in select(vec![TokenKind::Motp, TokenKind::Yubikey, TokenKind::Ocra2]),
         events in proptest::collection::vec(event(), 1..30),
     ) {
-        let mut run = Run::new(kind);
+        let mut run = Harness::new(kind);
         let mut used = BTreeSet::new();
         for event in events {
             let before = run.state.usage("A").next_counter;
@@ -193,7 +193,7 @@ proptest! {
         distance in -60_i64..60,
         window in 1_u32..20,
     ) {
-        let mut run = Run::new(kind);
+        let mut run = Harness::new(kind);
         run.state.change_token("A", |token| token.count_window = window);
         let max_distance = i64::from(window);
         let expected = match kind {

@@ -8,7 +8,7 @@ use tessera_core::secret::SecretText;
 
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE, OTPS, OTPS_FROM_35, RFC_SEED, SEED, alice_with_token, check, enroll, expect, init,
+    ALICE_SUCCESS, OTPS, OTPS_FROM_35, RFC_SEED, SEED, alice_with_token, check, enroll, expect, init,
 };
 
 fn request(selection: Selection, first: &str, second: &str) -> Resync {
@@ -21,7 +21,7 @@ fn resync(state: &mut TestState, first: &str, second: &str) -> bool {
 }
 
 #[test]
-fn two_consecutive_otps_move_the_counter() {
+fn two_consecutive_otps_advance_the_counter() {
     let mut state = alice_with_token();
     assert!(resync(&mut state, "719818", "204809"));
     assert_eq!(state.usage("A").next_counter, 40);
@@ -59,7 +59,7 @@ fn invalid_otp_pairs_are_rejected() {
 }
 
 #[test]
-fn search_begins_at_the_counter_and_ends_with_the_window() {
+fn search_is_limited_to_the_resync_window() {
     let mut state = alice_with_token();
     state.change_token("A", |token| token.sync_window = 38);
     assert!(!resync(&mut state, OTPS_FROM_35[3], OTPS_FROM_35[4]));
@@ -130,7 +130,7 @@ fn two_consecutive_otps_beyond_the_window_resync() {
     assert_eq!(state.usage("A").auto_resync, None, "switched off");
     state.set("AutoResync", "True");
     expect(&mut state, "alice", "pin732866", false, "wrong otp value");
-    expect(&mut state, "alice", "pin920079", true, ALICE);
+    expect(&mut state, "alice", "pin920079", true, ALICE_SUCCESS);
     assert_eq!((state.usage("A").next_counter, state.usage("A").auto_resync), (37, None));
     expect(&mut state, "alice", "pin920079", false, "wrong otp value");
 }

@@ -8,7 +8,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, check, enroll, init, pin_policy, resync_request, set_info};
+use crate::tokens::{RFC_SEED, check, enroll, init, resync_request, set_info, set_pin_policy};
 
 const STEP: u64 = 37_037_036;
 
@@ -139,7 +139,7 @@ fn time_step_accepts_any_numeric_representation() {
 #[test]
 fn valid_otp_with_a_wrong_password_changes_nothing() {
     let mut state = state();
-    pin_policy(&mut state, "otppin=password, challenge_response=*");
+    set_pin_policy(&mut state, "otppin=password, challenge_response=*");
     let before = state.usage("T");
     assert!(!check(&mut state, "alice", &format!("wrong{}", otp(1))));
     let after = state.usage("T");

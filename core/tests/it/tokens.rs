@@ -18,7 +18,7 @@ use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 use crate::state::TestState;
 
 /// The audit detail for alice's successful login.
-pub(crate) const ALICE: &str = "user 'alice'@'corp' successfully authenticated.";
+pub(crate) const ALICE_SUCCESS: &str = "user 'alice'@'corp' successfully authenticated.";
 /// A seed and its first OTPs (`oathtool -w 11`).
 pub(crate) const SEED: &str = "AD8EABE235FC57C815B26CEF3709075580B44738";
 pub(crate) const OTPS: [&str; 12] = [
@@ -95,7 +95,7 @@ pub(crate) fn expect(state: &mut TestState, user: &str, submitted: &str, accepte
 }
 
 /// Sets the `otppin` policy.
-pub(crate) fn pin_policy(state: &mut TestState, action: &str) {
+pub(crate) fn set_pin_policy(state: &mut TestState, action: &str) {
     add_policy(state, "pins", "authentication", action, "*");
 }
 
@@ -121,7 +121,7 @@ pub(crate) fn transaction_request(id: &str, pass: &str) -> CheckTransaction {
 
 /// Returns true if `pass` is accepted as the answer to a transaction.
 #[track_caller]
-pub(crate) fn answers_transaction(state: &mut TestState, id: &str, pass: &str) -> bool {
+pub(crate) fn answer_is_accepted(state: &mut TestState, id: &str, pass: &str) -> bool {
     let reply = state.run(&transaction_request(id, pass)).unwrap();
     matches!(reply, TransactionVerdict::Checked { verdict, .. } if verdict.accepted)
 }
@@ -166,6 +166,6 @@ pub(crate) fn answer_request(user: &str, pass: &str, transaction: &str) -> Check
 }
 
 /// Builds an enrollment request without a seed.
-pub(crate) fn seedless(token_type: &str, serial: &str, pin: &str, user: &str) -> Init {
+pub(crate) fn seedless_init(token_type: &str, serial: &str, pin: &str, user: &str) -> Init {
     Init { token_type: some(token_type), seed: SeedSource::default(), ..init(serial, "", pin, user) }
 }

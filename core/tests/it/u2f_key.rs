@@ -9,9 +9,10 @@ use sha2::{Digest as _, Sha256};
 use crate::authenticator::base64url;
 
 /// The DER-encoded algorithm identifier for a P-256 public key.
-const P256: &[u8] = b"\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
+const P256_ALGORITHM: &[u8] =
+    b"\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
 /// A test-only key pair in PKCS #8.
-const PAIR: &str = "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgB_osKoQIIJxnfC-lZ_ZLrxN7DdSIIdKDs6DFC97MZM-hRANCAAQXkYJAr42Q2I87kMna9xzUn5g_-Iuw-v0eUvJPp4xTQObLVJyVkftUxT87ml51SiY4S0cwbcKwuomSL4ViHNzs";
+const KEY_PAIR: &str = "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgB_osKoQIIJxnfC-lZ_ZLrxN7DdSIIdKDs6DFC97MZM-hRANCAAQXkYJAr42Q2I87kMna9xzUn5g_-Iuw-v0eUvJPp4xTQObLVJyVkftUxT87ml51SiY4S0cwbcKwuomSL4ViHNzs";
 const HANDLE: [u8; 32] = [9; 32];
 
 pub(crate) struct U2fKey {
@@ -32,7 +33,7 @@ fn der(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
 impl U2fKey {
     pub(crate) fn new() -> Self {
         let (algorithm, random) = (&ECDSA_P256_SHA256_ASN1_SIGNING, SystemRandom::new());
-        let document = BASE64URL_NOPAD.decode(PAIR.as_bytes()).unwrap();
+        let document = BASE64URL_NOPAD.decode(KEY_PAIR.as_bytes()).unwrap();
         let pair = EcdsaKeyPair::from_pkcs8(algorithm, &document, &random).unwrap();
         Self { pair, counter: 1, origin: "https://portal.example.org".to_owned() }
     }
@@ -51,9 +52,9 @@ impl U2fKey {
     pub(crate) fn register(&self, options: &Value) -> String {
         let public = self.pair.public_key().as_ref();
         let client = self.client_data(("typ", "navigator.id.finishEnrollment"), &options["challenge"]);
-        let application = Sha256::digest(options["appId"].as_str().unwrap());
-        let signature = self.sign(&[&[0], &application, &Sha256::digest(&client), &HANDLE, public]);
-        let key = der(0x30, &[P256, &der(0x03, &[&[0], public])]);
+        let app_id_hash = Sha256::digest(options["appId"].as_str().unwrap());
+        let signature = self.sign(&[&[0], &app_id_hash, &Sha256::digest(&client), &HANDLE, public]);
+        let key = der(0x30, &[P256_ALGORITHM, &der(0x03, &[&[0], public])]);
         let (number, name) = (der(0x02, &[&[1]]), der(0x30, &[]));
         let certificate = der(0x30, &[&der(0x30, &[&number, &name, &name, &name, &name, &key])]);
         let length = u8::try_from(HANDLE.len()).unwrap();
@@ -83,8 +84,8 @@ impl U2fKey {
     /// Returns a browser assertion that uses the `appid` extension.
     pub(crate) fn get(&mut self, options: &Value) -> String {
         let client = self.client_data(("type", "webauthn.get"), &options["challenge"]);
-        let application = Sha256::digest(options["extensions"]["appid"].as_str().unwrap());
-        let data = [application.to_vec(), self.presence_and_counter()].concat();
+        let app_id_hash = Sha256::digest(options["extensions"]["appid"].as_str().unwrap());
+        let data = [app_id_hash.to_vec(), self.presence_and_counter()].concat();
         let signature = self.sign(&[&data, &Sha256::digest(&client)]);
         let id = &options["allowCredentials"][0]["id"];
         json!({

@@ -46,7 +46,7 @@ fn administrator() -> Administrator {
 
 /// Returns the maximum cache age of each lookup that a request makes.
 #[track_caller]
-fn ages<R: Request>(mut state: TestState, request: &R) -> Vec<Option<u64>> {
+fn max_cache_ages<R: Request>(mut state: TestState, request: &R) -> Vec<Option<u64>> {
     let _ = state.run(request);
     let ages: Vec<Option<u64>> =
         state.questions.iter().filter_map(queried_resolver).map(|resolver| resolver.max_age).collect();
@@ -59,17 +59,17 @@ fn logins_bypass_the_cache() {
     let user = || UserParams::login("alice");
     let pass = || Some("pin000000".into());
     for ages in [
-        ages(state(), &check_request("alice", "pin000000")),
-        ages(
+        max_cache_ages(state(), &check_request("alice", "pin000000")),
+        max_cache_ages(
             state(),
             &Check { idempotency_key: Some("k".to_owned()), ..check_request("alice", "pin000000") },
         ),
-        ages(state(), &check_request("alice", "pin000000")),
-        ages(state(), &CheckSerial(Check { user: user(), pass: pass(), ..Check::default() })),
-        ages(state(), &CheckSaml(check_request("alice", "pin000000"))),
-        ages(state(), &CheckStatus { user: user(), ..status_request("1", "pin000000") }),
-        ages(state(), &AdminLogin { login: "alice".to_owned(), password: "alice-password".into() }),
-        ages(state(), &RevalidateAdmin(administrator())),
+        max_cache_ages(state(), &check_request("alice", "pin000000")),
+        max_cache_ages(state(), &CheckSerial(Check { user: user(), pass: pass(), ..Check::default() })),
+        max_cache_ages(state(), &CheckSaml(check_request("alice", "pin000000"))),
+        max_cache_ages(state(), &CheckStatus { user: user(), ..status_request("1", "pin000000") }),
+        max_cache_ages(state(), &AdminLogin { login: "alice".to_owned(), password: "alice-password".into() }),
+        max_cache_ages(state(), &RevalidateAdmin(administrator())),
     ] {
         assert!(ages.iter().all(|age| *age == Some(0)), "{ages:?}");
     }
@@ -80,6 +80,6 @@ fn admin_requests_use_the_cache() {
     let mut state = state();
     state.caller.administrator = Some(administrator());
     let selection = Selection { user: UserParams::login("alice"), ..Selection::default() };
-    let ages = ages(state, &tessera_core::decide::tokens::lifecycle::Reset { selection });
+    let ages = max_cache_ages(state, &tessera_core::decide::tokens::lifecycle::Reset { selection });
     assert!(ages.iter().all(|age| *age == Some(600)), "{ages:?}");
 }

@@ -7,11 +7,11 @@ use tessera_core::facts::Question;
 
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, pin_policy,
-    resync_request, run, with_token,
+    ALICE_SUCCESS, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, resync_request,
+    run, set_pin_policy, with_token,
 };
 
-fn spaced(otp: &str) -> String {
+fn with_spaces(otp: &str) -> String {
     format!("{} {}", &otp[..3], &otp[3..])
 }
 
@@ -21,7 +21,7 @@ fn spaces_in_and_around_an_otp_are_ignored() {
         ["pin870 581", "pin870581 ", "pin 870581", "pin 870 581\n", "pin870\u{a0}581", "pin8 7 0 5 8 1"]
     {
         let mut state = alice_with_token();
-        expect(&mut state, "alice", submitted, true, ALICE);
+        expect(&mut state, "alice", submitted, true, ALICE_SUCCESS);
         for again in [submitted, "pin870581", "pin870 581"] {
             expect(&mut state, "alice", again, false, "wrong otp value");
         }
@@ -56,7 +56,7 @@ fn spaces_in_a_pin_are_significant() {
 #[test]
 fn passwords_are_checked_verbatim() {
     let mut state = with_token(&init("A", SEED, "", "alice"));
-    pin_policy(&mut state, "otppin=password, challenge_response=*");
+    set_pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", "alice-password 870581"));
     let mut passwords = Vec::new();
     for question in &state.questions {
@@ -73,7 +73,7 @@ fn passwords_are_checked_verbatim() {
 fn challenge_responses_may_contain_spaces() {
     for input in ["870 581", " 870581", "870581 "] {
         let mut state = with_token(&init("A", SEED, "", "alice"));
-        pin_policy(&mut state, "otppin=password, challenge_response=*");
+        set_pin_policy(&mut state, "otppin=password, challenge_response=*");
         let challenge = run(&mut state, &check_request("alice", "alice-password")).challenge;
         let Some(ChallengeReply::One(token)) = challenge else { panic!("{challenge:?}") };
         let transaction_id = Some(token.transaction_id.to_string());
@@ -86,16 +86,16 @@ fn challenge_responses_may_contain_spaces() {
 #[test]
 fn administrators_may_type_otps_in_groups() {
     let mut state = alice_with_token();
-    let search = SerialByOtp { otp: Some(spaced(OTPS[3]).as_str().into()), ..SerialByOtp::default() };
+    let search = SerialByOtp { otp: Some(with_spaces(OTPS[3]).as_str().into()), ..SerialByOtp::default() };
     assert_eq!(state.run(&search).unwrap().unwrap().serial, "A".into());
-    let pair = resync_request("A", &spaced(OTPS[4]), &spaced(OTPS[5]));
+    let pair = resync_request("A", &with_spaces(OTPS[4]), &with_spaces(OTPS[5]));
     assert_eq!(state.run(&pair), Ok(true));
 }
 
 #[test]
 fn spaces_around_a_login_name_are_ignored() {
     for user in ["alice ", " alice", "alice @corp", "alice@corp ", "corp\\alice "] {
-        expect(&mut alice_with_token(), user, "pin870581", true, ALICE);
+        expect(&mut alice_with_token(), user, "pin870581", true, ALICE_SUCCESS);
     }
 }
 
@@ -152,12 +152,12 @@ fn garbled_password_does_not_count_as_a_failure() {
     }
     assert!(check(&mut state, "alice", "h\u{fc}h\u{fc}870581"));
     // The resolver is not queried either, because it may count failed attempts.
-    pin_policy(&mut state, "otppin=password, challenge_response=*");
+    set_pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", &garbled("793334")));
     assert!(!state.questions.iter().any(|question| matches!(question, Question::CheckPassword { .. })));
     assert_eq!(state.usage("A").fail_count, 0);
     // If the PIN is ignored, so are encoding errors in it.
-    pin_policy(&mut state, "otppin=ignore_pin");
+    set_pin_policy(&mut state, "otppin=ignore_pin");
     assert!(check(&mut state, "alice", &garbled("793334")));
     assert!(!check(&mut state, "alice", &garbled("000000")));
     assert_eq!(state.usage("A").fail_count, 1);

@@ -13,8 +13,8 @@ use tessera_core::user::{Owner, Serial, UserId};
 
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE, OTPS, RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, check_request, check_serial, enroll,
-    expect, init, pin_policy, run, set_info, with_token,
+    ALICE_SUCCESS, OTPS, RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, check_request, check_serial,
+    enroll, expect, init, run, set_info, set_pin_policy, with_token,
 };
 
 fn text(value: &str) -> InfoValue {
@@ -24,13 +24,13 @@ fn text(value: &str) -> InfoValue {
 #[test]
 fn pin_and_otp_are_accepted_once() {
     let mut state = alice_with_token();
-    expect(&mut state, "alice", "pin870581", true, ALICE);
+    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     let row = state.last_audit().clone();
     assert_eq!((&*row.serial, &*row.token_type, &*row.user, &*row.realm), ("A", "HMAC", "alice", "corp"));
     assert_eq!((&*row.action, &*row.client, &*row.server), ("validate/check", "192.0.2.7", "node1"));
     assert_eq!(state.usage("A").next_counter, 1);
     expect(&mut state, "alice", "pin870581", false, "wrong otp value");
-    expect(&mut state, "alice", "pin793334", true, ALICE);
+    expect(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn anything_but_pin_and_otp_is_refused() {
         let mut state = alice_with_token();
         expect(&mut state, "alice", submitted, false, detail);
         assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (1, 0), "{submitted}");
-        expect(&mut state, "alice", "pin870581", true, ALICE);
+        expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     }
 }
 
@@ -70,7 +70,7 @@ fn counter_window_is_enforced() {
 }
 
 #[test]
-fn empty_pin_matches_only_if_there_is_none() {
+fn empty_pin_matches_only_if_no_pin_is_set() {
     for (pin, encrypt_pin) in [(Some("".into()), false), (Some("".into()), true), (None, false)] {
         let mut state = with_token(&Init { pin, encrypt_pin, ..init("A", SEED, "", "alice") });
         assert!(!check(&mut state, "alice", "x870581"));
@@ -116,7 +116,7 @@ fn user_must_exist_in_the_realm() {
     let mut state = alice_with_token();
     state.set("PassOnUserNotFound", "true");
     expect(&mut state, "alice", "pin000000", false, "wrong otp value");
-    expect(&mut state, "alice@corp", "pin870581", true, ALICE);
+    expect(&mut state, "alice@corp", "pin870581", true, ALICE_SUCCESS);
 }
 
 /// A user who appears unknown or tokenless may have a token in the unavailable resolver.
@@ -137,7 +137,7 @@ fn resolver_outage_does_not_trigger_pass_on_settings() {
 }
 
 #[test]
-fn user_without_token_is_refused_unless_configured() {
+fn tokenless_user_is_rejected_by_default() {
     let mut state = alice_with_token();
     expect(&mut state, "bob", "x", false, "User has no tokens assigned");
     state.set("PassOnUserNoToken", "True");
@@ -163,7 +163,7 @@ fn token_filters_do_not_make_a_user_tokenless() {
 }
 
 #[test]
-fn missing_password_is_answered_like_a_wrong_one() {
+fn missing_password_is_treated_as_wrong() {
     let mut state = alice_with_token();
     let request = Check { pass: None, ..check_request("alice", "") };
     assert!(!run(&mut state, &request).accepted);
@@ -172,7 +172,7 @@ fn missing_password_is_answered_like_a_wrong_one() {
 }
 
 #[test]
-fn request_without_user_and_serial_is_refused() {
+fn request_without_user_or_serial_is_rejected() {
     let mut state = alice_with_token();
     expect(&mut state, "", "pin870581", false, "no token found!");
 }
@@ -189,7 +189,7 @@ fn failure_counts_only_against_tokens_whose_pin_matches() {
     assert_eq!(&*state.last_audit().serial, "B C");
     expect(&mut state, "alice", "x123456", false, "wrong otp pin -1");
     assert_eq!(counts(&state), [1, 2, 2]);
-    expect(&mut state, "alice", "b755224", true, ALICE);
+    expect(&mut state, "alice", "b755224", true, ALICE_SUCCESS);
     assert_eq!(counts(&state), [0, 0, 0], "a success resets all checked tokens");
     assert_eq!(&*state.last_audit().serial, "B");
 }
@@ -235,7 +235,7 @@ fn locked_token_rejects_logins_and_still_counts_failures() {
     expect(&mut state, "alice", "pin870581", false, "Failcounter exceeded");
     assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (11, 0));
     state.change_usage("A", |usage| usage.fail_count = 9);
-    expect(&mut state, "alice", "pin870581", true, ALICE);
+    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     state.change_usage("A", |usage| usage.fail_count = u32::MAX);
     expect(&mut state, "alice", "pin793334", false, "Failcounter exceeded");
     assert_eq!(state.usage("A").fail_count, u32::MAX);
@@ -243,15 +243,15 @@ fn locked_token_rejects_logins_and_still_counts_failures() {
 
 #[test]
 fn unusable_tokens_are_skipped() {
-    let is_skipped = |change: &dyn Fn(&mut TestState), detail: &str, failures: u32| {
+    let assert_skipped = |change: &dyn Fn(&mut TestState), detail: &str, failures: u32| {
         let mut state = alice_with_token();
         state.change_usage("A", |usage| (usage.count_auth, usage.count_auth_success) = (Some(1), Some(1)));
         change(&mut state);
         expect(&mut state, "alice", "pin870581", false, detail);
         assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (failures, 0), "{detail}");
     };
-    is_skipped(&|state| state.change_token("A", |token| token.active = false), "Token inactive", 0);
-    is_skipped(&|state| state.change_token("A", |token| token.seed = None), "no token found!", 0);
+    assert_skipped(&|state| state.change_token("A", |token| token.active = false), "Token inactive", 0);
+    assert_skipped(&|state| state.change_token("A", |token| token.seed = None), "no token found!", 0);
     for (key, value, detail, failures) in [
         ("validity_period_start", text("21/11/26 20:31"), "Authentication validity period mismatch!", 1),
         ("validity_period_end", text("21/11/26 20:29"), "Authentication validity period exceeded", 1),
@@ -261,7 +261,7 @@ fn unusable_tokens_are_skipped() {
         ("validity_period_end", text("soon"), "no token found!", 0),
         ("count_auth_max", text("many"), "no token found!", 0),
     ] {
-        is_skipped(&|state| set_info(state, "A", key, value.clone()), detail, failures);
+        assert_skipped(&|state| set_info(state, "A", key, value.clone()), detail, failures);
     }
 }
 
@@ -277,10 +277,10 @@ fn token_works_until_a_limit_is_reached() {
     ] {
         set_info(&mut state, "A", key, value);
     }
-    expect(&mut state, "alice", "pin870581", true, ALICE);
+    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     let usage = state.usage("A");
     assert_eq!((usage.count_auth, usage.count_auth_success), (Some(1), Some(1)));
-    expect(&mut state, "alice", "pin793334", true, ALICE);
+    expect(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
     expect(&mut state, "alice", "pin088491", false, "Authentication counter exceeded");
 }
 
@@ -290,9 +290,9 @@ fn empty_and_zero_limits_mean_unlimited() {
     for key in ["count_auth_max", "count_auth_success_max", "validity_period_start", "validity_period_end"] {
         set_info(&mut state, "A", key, text(""));
     }
-    expect(&mut state, "alice", "pin870581", true, ALICE);
+    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     set_info(&mut state, "A", "count_auth_max", InfoValue::Integer(0));
-    expect(&mut state, "alice", "pin793334", true, ALICE);
+    expect(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
     let usage = state.usage("A");
     assert_eq!(
         (usage.count_auth, usage.count_auth_success),
@@ -336,7 +336,7 @@ fn token_in_another_realm_is_ignored() {
     state.change_token("A", |token| token.realms = vec!["lab".into()]);
     expect(&mut state, "alice", "pin870581", false, "User has no tokens assigned");
     state.change_token("A", |token| token.realms = Vec::new());
-    expect(&mut state, "alice", "pin870581", true, ALICE);
+    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
 }
 
 /// The OTP is consumed on every token it matches, and nothing else changes.
@@ -371,7 +371,7 @@ fn corrupt_token_does_not_block_other_tokens() {
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     let foreign = state.token("B").seed.clone();
     state.change_token("A", |token| token.seed = foreign);
-    expect(&mut state, "alice", "pin755224", true, ALICE);
+    expect(&mut state, "alice", "pin755224", true, ALICE_SUCCESS);
     let info = state.last_audit().info.clone();
     assert_eq!(&*info, "token A: secret is corrupt or was not encrypted with cluster key 1");
 }
@@ -385,7 +385,7 @@ fn unreachable_resolver_is_noted() {
 }
 
 #[test]
-fn serial_alone_is_checked_without_user() {
+fn check_by_serial_needs_no_user() {
     let mut state = alice_with_token();
     assert_eq!(check_serial(&mut state, "A", "pin870580"), Ok(false));
     assert_eq!(check_serial(&mut state, "A", "pin870581"), Ok(true));
@@ -459,7 +459,7 @@ fn wildcard_does_not_match_several_unassigned_tokens() {
 fn resolver_password_can_replace_the_pin() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
-    pin_policy(&mut state, "otppin=password, challenge_response=*");
+    set_pin_policy(&mut state, "otppin=password, challenge_response=*");
     expect(&mut state, "alice", "pin870581", false, "wrong user password -1");
     expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
     assert_eq!(state.usage("A").fail_count, 2, "the failure counts against every token in this mode");
@@ -474,7 +474,7 @@ fn resolver_password_can_replace_the_pin() {
         1,
         "the full input is checked once, as a possible challenge trigger"
     );
-    expect(&mut state, "alice", "alice-password870581", true, ALICE);
+    expect(&mut state, "alice", "alice-password870581", true, ALICE_SUCCESS);
     assert_eq!(checked_password(&state), 2);
     assert_eq!(state.usage("A").fail_count, 0);
 }
@@ -482,10 +482,10 @@ fn resolver_password_can_replace_the_pin() {
 #[test]
 fn a_policy_can_ignore_the_pin() {
     let mut state = alice_with_token();
-    pin_policy(&mut state, "otppin=ignore_pin");
+    set_pin_policy(&mut state, "otppin=ignore_pin");
     expect(&mut state, "alice", "anything000000", false, "wrong otp value");
-    expect(&mut state, "alice", "anything870581", true, ALICE);
-    expect(&mut state, "alice", "793334", true, ALICE);
+    expect(&mut state, "alice", "anything870581", true, ALICE_SUCCESS);
+    expect(&mut state, "alice", "793334", true, ALICE_SUCCESS);
 }
 
 #[test]

@@ -24,7 +24,7 @@ const HEAD_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum time that new rows stay unsigned.
 const SEAL_AFTER: Duration = Duration::from_secs(60);
 /// The leader signs after this many new rows, because verifying a row means scanning forward to the next signature.
-const SEAL_ROWS: u64 = 1000;
+const SEAL_AFTER_ROWS: u64 = 1000;
 /// DER prefix of a 32-byte Ed25519 public key (RFC 8410, section 4).
 const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 const PEM_BEGIN: &str = "-----BEGIN PUBLIC KEY-----";
@@ -111,7 +111,7 @@ pub(crate) async fn sign_periodically(node: Node) {
             (signed, at) = (head, Instant::now());
             continue;
         }
-        let due = head >= signed + SEAL_ROWS || (head > signed && at.elapsed() >= SEAL_AFTER);
+        let due = head >= signed + SEAL_AFTER_ROWS || (head > signed && at.elapsed() >= SEAL_AFTER);
         if !due {
             continue;
         }

@@ -33,9 +33,9 @@ pub struct ExportVerifier {
 impl ExportVerifier {
     /// Creates a verifier at the chain position given in the export. The first signature authenticates that position.
     #[must_use]
-    pub fn new(before: HistoryHead, key: PublicKey) -> Self {
-        let recent = BTreeMap::from([(before.number, before.hash)]);
-        Self { key, last: before, recent, seals: 0, signed: 0 }
+    pub fn new(start: HistoryHead, key: PublicKey) -> Self {
+        let recent = BTreeMap::from([(start.number, start.hash)]);
+        Self { key, last: start, recent, seals: 0, signed: 0 }
     }
 
     /// Verifies the next row against its stated hash.

@@ -9,7 +9,7 @@ use super::signing::PublicKey;
 use crate::node::Node;
 
 /// Number of rows to read per batch.
-const READ_ROWS: usize = 256;
+const READ_BATCH_ROWS: usize = 256;
 /// Maximum number of rows to scan for the next signature, which is normally found much sooner. If none is found, only
 /// the hash chain is checked.
 const SEGMENT_ROWS_MAX: usize = 20_000;
@@ -59,7 +59,7 @@ impl<'a> RowVerifier<'a> {
         let mut next = first;
         let mut end = None;
         while end.is_none() && next <= self.head.number && rows.len() < SEGMENT_ROWS_MAX {
-            let more = self.history.range(next, self.head.number, READ_ROWS)?;
+            let more = self.history.range(next, self.head.number, READ_BATCH_ROWS)?;
             if more.is_empty() {
                 break;
             }
@@ -70,7 +70,7 @@ impl<'a> RowVerifier<'a> {
                 let seal = parse_seal(&row).filter(|seal| seal.number >= first);
                 rows.push((row, is_linked));
                 if let Some(seal) = seal {
-                    end = Some((seal.number, self.is_genuine(&seal, &rows)));
+                    end = Some((seal.number, self.is_valid_seal(&seal, &rows)));
                     break;
                 }
             }
@@ -89,7 +89,7 @@ impl<'a> RowVerifier<'a> {
     }
 
     /// Returns true if the signature is valid and matches the row that it refers to.
-    fn is_genuine(&self, seal: &SealV1, rows: &[(ChainedRow, bool)]) -> bool {
+    fn is_valid_seal(&self, seal: &SealV1, rows: &[(ChainedRow, bool)]) -> bool {
         let stored = rows.iter().rev().find(|(row, _)| row.number == seal.number);
         stored.is_some_and(|(row, _)| row.hash == seal.hash) && self.key.is_some_and(|key| key.verifies(seal))
     }
@@ -147,7 +147,7 @@ fn check_seals(
     let mut check = AuditCheck { chain, seals: 0, signed: 0, error: None };
     let mut next = from.max(chain.anchor.number.saturating_add(1));
     while next <= chain.verified.number {
-        let rows = history.range(next, chain.verified.number, READ_ROWS)?;
+        let rows = history.range(next, chain.verified.number, READ_BATCH_ROWS)?;
         let Some(last) = rows.last() else { break };
         next = last.number.saturating_add(1);
         for row in &rows {

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use tessera_raft::cluster::{NodeStatus, PROMOTION_LAG};
+use tessera_raft::cluster::{MAX_PROMOTION_LAG, NodeStatus};
 use tokio::time::Instant;
 
-use super::SinceByNode;
+use super::NodeTimestamps;
 use super::plan::Health;
 
 /// Member health observed since this node became leader.
 #[derive(Debug, Default)]
 pub(super) struct HealthTracker {
-    healthy_since: SinceByNode,
-    unreachable_since: SinceByNode,
+    healthy_since: NodeTimestamps,
+    unreachable_since: NodeTimestamps,
     lag: BTreeMap<u64, Option<u64>>,
 }
 
@@ -24,7 +24,7 @@ impl HealthTracker {
         self.unreachable_since.retain(|id, _| self.lag.contains_key(id));
         for status in answers {
             let id = status.id;
-            let close = self.lag.get(&id).copied().flatten().is_some_and(|lag| lag < PROMOTION_LAG);
+            let close = self.lag.get(&id).copied().flatten().is_some_and(|lag| lag < MAX_PROMOTION_LAG);
             track(&mut self.healthy_since, id, now, status.is_live() && close);
             track(&mut self.unreachable_since, id, now, !status.reachable);
         }
@@ -36,7 +36,8 @@ impl HealthTracker {
     }
 
     pub(super) fn health(&self, now: Instant) -> BTreeMap<u64, Health> {
-        let time = |since: &SinceByNode, id: &u64| since.get(id).map(|at| now.saturating_duration_since(*at));
+        let time =
+            |since: &NodeTimestamps, id: &u64| since.get(id).map(|at| now.saturating_duration_since(*at));
         self.lag
             .iter()
             .map(|(id, lag)| {
@@ -48,7 +49,7 @@ impl HealthTracker {
 }
 
 /// Records when a condition became true, and clears the time when it is false.
-fn track(since: &mut SinceByNode, id: u64, now: Instant, condition: bool) {
+fn track(since: &mut NodeTimestamps, id: u64, now: Instant, condition: bool) {
     if condition {
         since.entry(id).or_insert(now);
     } else {
@@ -80,7 +81,7 @@ mod tests {
             unreachable_for: unreachable_for.map(Duration::from_secs),
             lag: Some(lag),
         };
-        assert_eq!(at(0, true, PROMOTION_LAG), health(None, None, PROMOTION_LAG));
+        assert_eq!(at(0, true, MAX_PROMOTION_LAG), health(None, None, MAX_PROMOTION_LAG));
         assert_eq!(at(1, true, 5), health(Some(0), None, 5));
         assert_eq!(at(3, true, 0), health(Some(2), None, 0));
         assert_eq!(at(4, false, 0), health(None, Some(0), 0));

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tessera_core::decide::cluster::node_registry::format_id_list;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
-use tessera_raft::cluster::{Member, PROMOTION_LAG};
+use tessera_raft::cluster::{MAX_PROMOTION_LAG, Member};
 
 /// How long a voter in the preferred zone must be healthy before it is made leader. Guards against flapping sites.
 const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
@@ -108,7 +108,7 @@ pub(super) fn check_removal(
         "removing node {node} would lose quorum: the voters would be {}, of which {} not respond ({need} of {} \
          needed, {have} available). Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
         format_nodes(&rest),
-        ids_with_verb(&dead),
+        format_subject(&dead),
         rest.len(),
         dead.first().copied().unwrap_or_default(),
     )))
@@ -119,7 +119,7 @@ fn format_nodes(ids: &BTreeSet<u64>) -> String {
     format!("{noun} {}", format_id_list(ids.iter().copied()))
 }
 
-fn ids_with_verb(dead: &[u64]) -> String {
+fn format_subject(dead: &[u64]) -> String {
     let verb = if dead.len() == 1 { "does" } else { "do" };
     format!("{} {verb}", format_id_list(dead.iter().copied()))
 }
@@ -134,8 +134,8 @@ struct Planner<'a> {
 /// Returns the next step, or `None` if nothing needs doing or nothing can be done safely.
 #[must_use]
 pub(super) fn next(record: &NodesV1, view: &ClusterView, rules: &AutopilotSettings) -> Option<Step> {
-    let answers = |(id, health): (&u64, &Health)| health.unreachable_for.is_none().then_some(*id);
-    let live = view.health.iter().filter_map(answers).chain([view.leader]).collect();
+    let id_if_live = |(id, health): (&u64, &Health)| health.unreachable_for.is_none().then_some(*id);
+    let live = view.health.iter().filter_map(id_if_live).chain([view.leader]).collect();
     let planner = Planner { record, view, rules, live };
     planner
         .finish_replacement()
@@ -168,8 +168,8 @@ impl Planner<'_> {
             let old = member.replaces.filter(|old| self.is_member(*old))?;
             let same_address =
                 self.view.members.get(&old).is_some_and(|address| *address.raft_addr == *member.raft_addr);
-            let safe = check_removal(&self.view.voters, &self.live, old).is_ok();
-            (self.view.voters.contains(&new) || (same_address && safe)).then_some(Step::Retire(old))
+            let is_safe = check_removal(&self.view.voters, &self.live, old).is_ok();
+            (self.view.voters.contains(&new) || (same_address && is_safe)).then_some(Step::Retire(old))
         })
     }
 
@@ -225,7 +225,7 @@ impl Planner<'_> {
             let health = self.health(id);
             let wait = if member.first { Duration::ZERO } else { self.rules.promote_after };
             let ready = health.healthy_for.is_some_and(|time| time >= wait)
-                && health.lag.is_some_and(|lag| lag < PROMOTION_LAG);
+                && health.lag.is_some_and(|lag| lag < MAX_PROMOTION_LAG);
             if !waiting || !ready {
                 return None;
             }

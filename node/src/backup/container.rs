@@ -173,10 +173,10 @@ impl Header {
             return Err(ContainerError::CorruptHeader);
         };
         let head = Self { source, salt: *salt, cost: Cost { memory_kib, passes, lanes }, chunk };
-        if head.is_acceptable() { Ok(head) } else { Err(ContainerError::CorruptHeader) }
+        if head.is_within_limits() { Ok(head) } else { Err(ContainerError::CorruptHeader) }
     }
 
-    fn is_acceptable(&self) -> bool {
+    fn is_within_limits(&self) -> bool {
         let cost = match self.source {
             PASSPHRASE => {
                 self.cost.memory_kib <= COST_MAX.memory_kib
@@ -191,7 +191,7 @@ impl Header {
 }
 
 /// The keys derived for one file.
-struct Keys {
+struct DerivedKeys {
     head: Zeroizing<[u8; 32]>,
     data: Aes256Gcm,
 }
@@ -206,25 +206,25 @@ impl BackupSecret {
 
     /// Returns whether the secret is strong enough for a file that contains the cluster key.
     #[must_use]
-    pub const fn is_random(&self) -> bool {
+    pub const fn is_key_file(&self) -> bool {
         matches!(self, Self::Key(_))
     }
 
-    fn keys(&self, head: &Header, bytes: &[u8]) -> Result<Keys, ContainerError> {
+    fn keys(&self, header: &Header, bytes: &[u8]) -> Result<DerivedKeys, ContainerError> {
         let mut secret = Zeroizing::new([0; 32]);
         match self {
             Self::Key(key) => secret.copy_from_slice(&*key.0),
             Self::Passphrase(passphrase) => {
-                let Cost { memory_kib, passes, lanes } = head.cost;
+                let Cost { memory_kib, passes, lanes } = header.cost;
                 let params =
                     Params::new(memory_kib, passes, lanes, Some(32)).map_err(ContainerError::Argon2)?;
                 Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
-                    .hash_password_into(passphrase.expose().as_bytes(), &head.salt, &mut *secret)
+                    .hash_password_into(passphrase.expose().as_bytes(), &header.salt, &mut *secret)
                     .map_err(ContainerError::Argon2)?;
             }
         }
         let data = derive(&secret, b"tessera backup data 1", bytes);
-        Ok(Keys {
+        Ok(DerivedKeys {
             head: derive(&secret, b"tessera backup head 1", bytes),
             data: Aes256Gcm::new((&*data).into()),
         })
@@ -240,21 +240,21 @@ fn nonce(number: u64, last: bool) -> Nonce<aes_gcm::aead::consts::U12> {
     Nonce::from([a, b, c, d, e, f, g, h, 0, 0, 0, u8::from(last)])
 }
 
-/// An encrypting writer. [`Sealer::finish`] writes the last chunk; without it the file is incomplete.
-pub struct Sealer<W> {
+/// An encrypting writer. [`Encryptor::finish`] writes the last chunk; without it the file is incomplete.
+pub struct Encryptor<W> {
     out: W,
     cipher: Aes256Gcm,
     chunk: Zeroizing<Vec<u8>>,
     number: u64,
 }
 
-impl<W> std::fmt::Debug for Sealer<W> {
+impl<W> std::fmt::Debug for Encryptor<W> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Sealer(chunk {})", self.number)
     }
 }
 
-impl<W: Write> Sealer<W> {
+impl<W: Write> Encryptor<W> {
     /// Writes the header of a new file. Fails if the passphrase is too short.
     pub fn begin(mut out: W, secret: &BackupSecret) -> Result<Self, ContainerError> {
         if let BackupSecret::Passphrase(passphrase) = secret
@@ -262,7 +262,7 @@ impl<W: Write> Sealer<W> {
         {
             return Err(ContainerError::WeakPassphrase);
         }
-        let cost = if secret.is_random() { NO_COST } else { COST };
+        let cost = if secret.is_key_file() { NO_COST } else { COST };
         let head = Header { source: secret.source(), salt: entropy::bytes()?, cost, chunk: CHUNK_LEN };
         let bytes = head.encode();
         let keys = secret.keys(&head, &bytes)?;
@@ -271,9 +271,9 @@ impl<W: Write> Sealer<W> {
         Ok(Self { out, cipher: keys.data, chunk: Zeroizing::new(Vec::new()), number: 0 })
     }
 
-    fn write_chunk(&mut self, last: bool) -> io::Result<()> {
+    fn write_chunk(&mut self, is_last: bool) -> io::Result<()> {
         self.cipher
-            .encrypt_in_place(&nonce(self.number, last), b"", &mut *self.chunk)
+            .encrypt_in_place(&nonce(self.number, is_last), b"", &mut *self.chunk)
             .map_err(|_| io::Error::other("AES-GCM failed"))?;
         self.out.write_all(&self.chunk)?;
         self.chunk.clear();
@@ -288,7 +288,7 @@ impl<W: Write> Sealer<W> {
     }
 }
 
-impl<W: Write> Write for Sealer<W> {
+impl<W: Write> Write for Encryptor<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let limit = usize::try_from(CHUNK_LEN).unwrap_or(usize::MAX);
         if self.chunk.len() >= limit {
@@ -339,7 +339,7 @@ impl<R: Read> Decryptor<R> {
         if head.source != secret.source() {
             return Err(ContainerError::WrongSecretType { found: source_name(head.source), given });
         }
-        let mac_matches = |keys: &Keys| constant_time_eq(&hmac_sha256(&*keys.head, &[&bytes]), &tag);
+        let mac_matches = |keys: &DerivedKeys| constant_time_eq(&hmac_sha256(&*keys.head, &[&bytes]), &tag);
         let mut keys = secret.keys(&head, &bytes)?;
         if let BackupSecret::Passphrase(passphrase) = secret
             && !mac_matches(&keys)
@@ -357,7 +357,7 @@ impl<R: Read> Decryptor<R> {
         Ok(Self { input, cipher: keys.data, stored_len, next, chunk, offset: 0, number: 0, ended: false })
     }
 
-    fn open_next(&mut self) -> Result<(), ContainerError> {
+    fn decrypt_next(&mut self) -> Result<(), ContainerError> {
         let lookahead = if self.next.len() < self.stored_len {
             Vec::new()
         } else {
@@ -395,7 +395,7 @@ impl<R: Read> Read for Decryptor<R> {
             if self.ended || buffer.is_empty() {
                 return Ok(0);
             }
-            self.open_next()?;
+            self.decrypt_next()?;
         }
         let count = self.chunk.get(self.offset..).unwrap_or_default().read(buffer)?;
         self.offset += count;

@@ -4,7 +4,7 @@ use std::io::{self, Read, Write};
 
 use tessera_raft::backup_archive::ArchiveReader;
 
-use super::container::Sealer;
+use super::container::Encryptor;
 use super::{BackupSecret, BackupStream};
 
 /// Reads an archive stream and encrypts a copy of everything it reads.
@@ -12,7 +12,7 @@ struct EncryptingTee<W> {
     stream: BackupStream,
     chunk: Vec<u8>,
     offset: usize,
-    sealer: Sealer<W>,
+    sealer: Encryptor<W>,
 }
 
 impl<W: Write> Read for EncryptingTee<W> {
@@ -35,7 +35,7 @@ impl<W: Write> Read for EncryptingTee<W> {
 /// The archive is verified as it streams. The last chunk is written only if the archive is complete and valid, so a
 /// partial file cannot be mistaken for a backup.
 pub fn seal(stream: BackupStream, secret: &BackupSecret, out: impl Write) -> io::Result<()> {
-    let mut sealer = Sealer::begin(out, secret)?;
+    let mut sealer = Encryptor::begin(out, secret)?;
     // Write 0 as the length of the cluster key file, because this backup does not include one.
     sealer.write_all(&0_u32.to_le_bytes())?;
     let mut tee = EncryptingTee { stream, chunk: Vec::new(), offset: 0, sealer };

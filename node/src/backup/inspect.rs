@@ -71,15 +71,15 @@ pub fn inspect(
     secret: &BackupSecret,
     keys: Option<&ClusterKeys>,
 ) -> Result<BackupContents, BackupError> {
-    let mut opened = open(path, secret)?;
-    let header = opened.archive.header().clone();
-    let ring = keys.or(opened.keys.as_ref()).map(ClusterKeys::keyring);
+    let mut backup = open(path, secret)?;
+    let header = backup.archive.header().clone();
+    let ring = keys.or(backup.keys.as_ref()).map(ClusterKeys::keyring);
     if let Some(ring) = &ring {
         check_keys(&header, ring)?;
     }
     let mut counts = BTreeMap::new();
     let mut unreadable: BTreeMap<KeyId, u64> = BTreeMap::new();
-    while let Some((key, slot)) = opened.archive.next_record().map_err(archive_error(path))? {
+    while let Some((key, slot)) = backup.archive.next_record().map_err(archive_error(path))? {
         *counts.entry(record_label(&key)).or_default() += 1;
         if let Some(ring) = &ring {
             count_unreadable(&key, &slot.record, ring, &mut unreadable);
@@ -96,7 +96,7 @@ pub fn inspect(
             unreadable: unreadable.get(&id).copied().unwrap_or_default(),
         }
     };
-    let included_keys = opened.keys.as_ref().map(|keys| keys.ids().collect());
+    let included_keys = backup.keys.as_ref().map(|keys| keys.ids().collect());
     Ok(BackupContents { keys: header.keys.iter().map(report).collect(), header, counts, included_keys })
 }
 

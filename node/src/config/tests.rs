@@ -28,13 +28,13 @@ fn parse(text: &str, environment: &[(&str, &str)]) -> Result<NodeConfig, Vec<Str
 
 /// Returns the example configuration with all keys uncommented.
 fn full_example() -> String {
-    let uncommented = |line: &str| {
+    let uncomment = |line: &str| {
         let visible = line
             .strip_prefix('#')
             .filter(|rest| rest.starts_with(|c: char| c.is_ascii_lowercase() || c == '['));
         format!("{}\n", visible.unwrap_or(line))
     };
-    EXAMPLE.lines().map(uncommented).collect()
+    EXAMPLE.lines().map(uncomment).collect()
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn values_never_appear_in_errors_or_debug_output() {
 }
 
 #[test]
-fn a_syntax_error_is_reported_by_its_line() {
+fn syntax_error_includes_the_line_number() {
     let problems = parse("[node]\nid = 1\nname = otp1\n", &[]).unwrap_err();
     assert_eq!(problems.first().map(String::as_str), Some("line 3: not valid TOML"), "{problems:?}");
 }
@@ -286,7 +286,7 @@ fn example_config_documents_exactly_the_supported_keys() {
     assert_eq!(reader.problems, []);
     for (key, _) in KEYS {
         assert!(reader.take_raw(key).is_some(), "{key} is not in deploy/node.example.toml");
-        let variable = environment_name(key);
+        let variable = env_var_name(key);
         assert!(variable.starts_with("TESSERA_"));
     }
     assert_eq!(reader.finish(), [], "keys in deploy/node.example.toml that do not exist");
@@ -302,7 +302,7 @@ fn example_config_is_valid() {
 fn every_key_is_read() {
     // A key that is listed in `KEYS` but never read by the parser would be reported as unknown.
     for (key, _) in KEYS {
-        let problems = parse(MINIMAL, &[(&environment_name(key), "?")]).err().unwrap_or_default();
+        let problems = parse(MINIMAL, &[(&env_var_name(key), "?")]).err().unwrap_or_default();
         assert!(!problems.iter().any(|problem| problem.contains("unknown key")), "{key}: {problems:?}");
     }
 }

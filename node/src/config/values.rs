@@ -147,13 +147,13 @@ impl FromValue for HostPort {
         let text = String::from_value(value)?;
         let (host, port) = text.rsplit_once(':')?;
         let port: u16 = port.parse().ok()?;
-        let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
-        let bracketed = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
-        let usable = match bracketed {
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
+        let ipv6_literal = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
+        let usable = match ipv6_literal {
             Some(address) => {
                 address.parse::<std::net::Ipv6Addr>().is_ok_and(|address| !address.is_unspecified())
             }
-            None => !host.is_empty() && host != "0.0.0.0" && host.chars().all(legal),
+            None => !host.is_empty() && host != "0.0.0.0" && host.chars().all(is_allowed),
         };
         (usable && port != 0).then_some(Self(text))
     }
@@ -177,8 +177,9 @@ impl FromValue for BaseUrl {
     fn from_value(value: &Value) -> Option<Self> {
         let text = String::from_value(value)?;
         let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"))?;
-        let legal = |c: char| c.is_ascii_graphic() && !matches!(c, '@' | '?' | '#' | '"' | '<' | '>' | '\\');
-        (!rest.is_empty() && !rest.starts_with('/') && rest.chars().all(legal))
+        let is_allowed =
+            |c: char| c.is_ascii_graphic() && !matches!(c, '@' | '?' | '#' | '"' | '<' | '>' | '\\');
+        (!rest.is_empty() && !rest.starts_with('/') && rest.chars().all(is_allowed))
             .then(|| Self(text.trim_end_matches('/').to_owned()))
     }
 }
@@ -211,7 +212,7 @@ impl<'a> Reader<'a> {
     fn add_document(&mut self, text: &str, document: &DeTable<'_>) {
         for (name, value) in document {
             let section = name.get_ref().as_ref();
-            match located(text, value) {
+            match with_location(text, value) {
                 LocatedValue { value: Value::Table(keys), .. } => {
                     for (key, value) in keys {
                         self.entries.insert(format!("{section}.{key}"), value);
@@ -232,7 +233,7 @@ impl<'a> Reader<'a> {
         environment: impl IntoIterator<Item = (String, String)>,
     ) {
         let names: BTreeMap<String, (&str, ValueType)> =
-            keys.iter().map(|(key, kind)| (environment_name(key), (*key, *kind))).collect();
+            keys.iter().map(|(key, kind)| (env_var_name(key), (*key, *kind))).collect();
         for (name, text) in environment {
             let Some((key, kind)) = names.get(&name).copied() else { continue };
             let origin = Origin::Environment(name);
@@ -279,7 +280,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Takes a number if it is set and within the limits.
-    pub(super) fn take_within<T: FromValue + PartialOrd + fmt::Display>(
+    pub(super) fn take_in_range<T: FromValue + PartialOrd + fmt::Display>(
         &mut self,
         key: &str,
         limits: std::ops::RangeInclusive<T>,
@@ -322,7 +323,7 @@ impl<'a> Reader<'a> {
 
 /// Returns the name of the environment variable for a key.
 #[must_use]
-pub fn environment_name(key: &str) -> String {
+pub fn env_var_name(key: &str) -> String {
     format!("TESSERA_{}", key.replace('.', "_").to_ascii_uppercase())
 }
 
@@ -359,7 +360,7 @@ fn with_origin(value: Value, origin: &Origin) -> Value {
     }
 }
 
-fn located(text: &str, value: &Spanned<DeValue<'_>>) -> LocatedValue {
+fn with_location(text: &str, value: &Spanned<DeValue<'_>>) -> LocatedValue {
     let origin = Origin::Line(line_of(text, value.span().start));
     LocatedValue { value: convert(text, value.get_ref()), origin }
 }
@@ -371,10 +372,10 @@ fn convert(text: &str, value: &DeValue<'_>) -> Value {
             i64::from_str_radix(integer.as_str(), integer.radix()).map_or(Value::Other, Value::Number)
         }
         DeValue::Boolean(switch) => Value::Bool(*switch),
-        DeValue::Array(items) => Value::List(items.iter().map(|item| located(text, item)).collect()),
+        DeValue::Array(items) => Value::List(items.iter().map(|item| with_location(text, item)).collect()),
         DeValue::Table(keys) => Value::Table(
             keys.iter()
-                .map(|(key, value)| (key.get_ref().as_ref().to_owned(), located(text, value)))
+                .map(|(key, value)| (key.get_ref().as_ref().to_owned(), with_location(text, value)))
                 .collect(),
         ),
         DeValue::Float(_) | DeValue::Datetime(_) => Value::Other,

@@ -42,6 +42,6 @@ impl PinnedList {
 
     /// Answers a read-only request on the pinned state.
     pub async fn reply<R: Request>(&self, request: &R) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.node.checked_runner()?.reply_on(&self.state, request, &self.caller).await
+        self.node.checked_runner()?.reply_from_state(&self.state, request, &self.caller).await
     }
 }

@@ -93,12 +93,12 @@ struct MockConnectors {
 }
 
 /// The login name for which the server never responds.
-const DOWN: &str = "down";
+const OUTAGE_USER: &str = "down";
 
 impl ExternalServices for MockConnectors {
     async fn answer(&self, question: &Question, _: &Keyring) -> Answer {
         self.calls.fetch_add(1, Ordering::SeqCst);
-        let is_down = matches!(question, Question::ForwardLogin { login, .. } if login.user == DOWN);
+        let is_down = matches!(question, Question::ForwardLogin { login, .. } if login.user == OUTAGE_USER);
         if self.unresponsive || is_down {
             std::future::pending::<()>().await;
         }
@@ -193,10 +193,10 @@ async fn conflict_is_retried_on_newer_state_with_fresh_entropy() {
 
 #[tokio::test(start_paused = true)]
 async fn every_attempt_gets_its_own_entropy() {
-    let draw = async || {
+    let next_entropy = async || {
         runner(MockStore::new([committed()])).run(&Probe, Caller::default()).await.unwrap().unwrap().1
     };
-    assert_ne!(draw().await, draw().await);
+    assert_ne!(next_entropy().await, next_entropy().await);
 }
 
 #[tokio::test(start_paused = true)]
@@ -311,7 +311,7 @@ impl Request for EitherServer {
             },
         };
         if cx.facts.answers.is_empty() {
-            cx.ask_all(vec![server(DOWN), server("eva")])?;
+            cx.ask_all(vec![server(OUTAGE_USER), server("eva")])?;
         }
         Ok(cx.facts.answers.len())
     }
@@ -399,7 +399,7 @@ impl Request for BulkLookup {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_bulk_lookup_is_decided_again_only_after_the_last_answer() {
+async fn bulk_lookup_reruns_only_after_the_last_answer() {
     let runner = runner(MockStore::new([committed()]));
     assert_eq!(runner.run(&BulkLookup::default(), Caller::default()).await.unwrap(), Ok(2));
 }

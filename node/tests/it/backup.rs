@@ -17,7 +17,7 @@ use tessera_node::keys::ClusterKeys;
 use tessera_node::testing::single;
 use tessera_node::{Node, NodeConfig};
 
-use crate::start::start_ready;
+use crate::start::start_and_wait;
 
 /// A backup written by the version that introduced its format level. Never regenerate these files.
 ///
@@ -139,7 +139,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
 
     let config = config_without_key_file(dir.path());
     assert!(restore_golden(backup, &config, dir.path()).unwrap().wrote_key_file);
-    let node = start_ready(config).await;
+    let node = start_and_wait(config).await;
     assert!(!is_accepted(&node, backup.token, "1234755224").await, "a used OTP must stay invalid");
     assert!(!is_accepted(&node, backup.token, "1235287082").await, "wrong PIN");
     assert!(is_accepted(&node, backup.token, "1234287082").await);
@@ -147,7 +147,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_of_format_level_1_is_restored_by_this_version() {
+async fn restores_level_1_backup() {
     let (node, _dir) = restore_and_verify(&LEVEL_1).await;
     let restore_row = node.store().history().range(1, 1, 1).unwrap();
     let text = String::from_utf8_lossy(&restore_row[0].bytes).into_owned();
@@ -159,7 +159,7 @@ async fn a_backup_of_format_level_1_is_restored_by_this_version() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_of_format_level_3_is_restored_by_this_version() {
+async fn restores_level_3_backup() {
     let (node, _dir) = restore_and_verify(&LEVEL_3).await;
     let policy = node.store().view().record(&Key::Policy("pins".into())).map(|slot| slot.record);
     assert!(matches!(policy, Some(Record::Policy(policy)) if &*policy.action == "challenge_response=hmac"));
@@ -167,7 +167,7 @@ async fn a_backup_of_format_level_3_is_restored_by_this_version() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_of_format_level_4_is_restored_and_keeps_its_defaults() {
+async fn restores_level_4_backup_with_its_defaults() {
     let (node, _dir) = restore_and_verify(&LEVEL_4).await;
     let settings = &node.configuration().settings;
     assert!(!settings.userservice_needs_factor() && !settings.restricts_passkey_origins());
@@ -216,7 +216,7 @@ fn restore_rejects_old_cluster_id_and_existing_data_directory() {
 #[tokio::test(flavor = "multi_thread")]
 async fn backup_encrypted_by_the_node_is_complete() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start_ready(single(dir.path()).unwrap()).await;
+    let node = start_and_wait(single(dir.path()).unwrap()).await;
     let path = dir.path().join("downloaded.backup");
     let secret = || BackupSecret::Passphrase("correct horse battery".into());
     let stream = node.backup(Caller::default()).await.unwrap();

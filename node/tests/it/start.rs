@@ -27,13 +27,13 @@ pub(crate) async fn wait_until_ready(node: &Node) {
     tokio::time::timeout(TEST_TIMEOUT, waiting).await.unwrap_or_else(|_| panic!("{:?}", node.readiness()));
 }
 
-pub(crate) async fn start_ready(config: NodeConfig) -> Node {
+pub(crate) async fn start_and_wait(config: NodeConfig) -> Node {
     let node = start(config).await.unwrap();
     wait_until_ready(&node).await;
     node
 }
 
-async fn may_log_in(node: &Node, password: &str) -> bool {
+async fn can_log_in(node: &Node, password: &str) -> bool {
     let request = AdminLogin { login: ADMIN.to_owned(), password: password.into() };
     node.run(request, Caller::default()).await.unwrap().unwrap().is_some()
 }
@@ -48,23 +48,23 @@ fn replace_keys(dir: &Path) {
 #[tokio::test(flavor = "multi_thread")]
 async fn initial_admin_survives_restart() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start_ready(single(dir.path()).unwrap()).await;
-    assert!(may_log_in(&node, PASSWORD).await);
-    assert!(!may_log_in(&node, "wrong").await);
+    let node = start_and_wait(single(dir.path()).unwrap()).await;
+    assert!(can_log_in(&node, PASSWORD).await);
+    assert!(!can_log_in(&node, "wrong").await);
     node.announce_shutdown();
     assert_eq!(node.readiness(), Err(NotReady::Stopping));
     node.shutdown().await;
     drop(node);
 
-    let node = start_ready(configuration(dir.path()).unwrap()).await;
-    assert!(may_log_in(&node, PASSWORD).await);
+    let node = start_and_wait(configuration(dir.path()).unwrap()).await;
+    assert!(can_log_in(&node, PASSWORD).await);
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn node_with_wrong_keys_does_not_serve() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start_ready(single(dir.path()).unwrap()).await;
+    let node = start_and_wait(single(dir.path()).unwrap()).await;
     node.shutdown().await;
     drop(node);
     replace_keys(dir.path());

@@ -94,16 +94,16 @@ fn missing_or_reordered_blocks_are_detected() {
         parts.push(part);
     }
     assert!(parts.len() >= 4, "header, two blocks, trailer");
-    let joined = |order: &[usize]| -> Vec<u8> { order.iter().flat_map(|at| parts[*at].clone()).collect() };
+    let assemble = |order: &[usize]| -> Vec<u8> { order.iter().flat_map(|at| parts[*at].clone()).collect() };
     let all: Vec<usize> = (0..parts.len()).collect();
-    assert!(read(&joined(&all)).is_ok());
+    assert!(read(&assemble(&all)).is_ok());
     for (at, _) in parts.iter().enumerate().skip(1).take(parts.len() - 2) {
         let without: Vec<usize> = all.iter().copied().filter(|other| *other != at).collect();
-        assert!(read(&joined(&without)).is_err(), "without part {at}");
+        assert!(read(&assemble(&without)).is_err(), "without part {at}");
     }
     let mut swapped = all;
     swapped.swap(1, 2);
-    assert!(read(&joined(&swapped)).is_err());
+    assert!(read(&assemble(&swapped)).is_err());
 }
 
 #[test]

@@ -131,19 +131,19 @@ pub(super) const fn entry_length(key: &[u8], value: &[u8]) -> usize {
     head + key.len() + value.len()
 }
 
-pub(super) fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
+pub(super) fn write_entry(key: &[u8], value: &[u8], out: &mut Vec<u8>) {
     for part in [key, value] {
         match u8::try_from(part.len()) {
-            Ok(short) if short < LONG_LENGTH_MARKER => to.push(short),
+            Ok(short) if short < LONG_LENGTH_MARKER => out.push(short),
             // Commands are far smaller than 4 GiB, so the length fits.
             _ => {
-                to.push(LONG_LENGTH_MARKER);
-                to.extend(u32::try_from(part.len()).unwrap_or(u32::MAX).to_le_bytes());
+                out.push(LONG_LENGTH_MARKER);
+                out.extend(u32::try_from(part.len()).unwrap_or(u32::MAX).to_le_bytes());
             }
         }
     }
-    to.extend_from_slice(key);
-    to.extend_from_slice(value);
+    out.extend_from_slice(key);
+    out.extend_from_slice(value);
 }
 
 #[inline]

@@ -17,14 +17,15 @@ pub(super) struct Separators {
 }
 
 impl Separators {
-    pub(super) fn new(all: Vec<Separator>) -> Self {
-        let ends = all.first().zip(all.last()).into_iter().flat_map(|(first, last)| first.iter().zip(last));
-        let shared: Box<[u8]> = ends.map_while(|(first, last)| (first == last).then_some(*first)).collect();
-        let numbers = all
+    pub(super) fn new(keys: Vec<Separator>) -> Self {
+        let ends = keys.first().zip(keys.last()).into_iter().flat_map(|(first, last)| first.iter().zip(last));
+        let common_prefix: Box<[u8]> =
+            ends.map_while(|(first, last)| (first == last).then_some(*first)).collect();
+        let abbreviated = keys
             .iter()
-            .map(|separator| abbreviate(separator.get(shared.len()..).unwrap_or_default()))
+            .map(|separator| abbreviate(separator.get(common_prefix.len()..).unwrap_or_default()))
             .collect();
-        Self { keys: all, common_prefix: shared, abbreviated: numbers }
+        Self { keys, common_prefix, abbreviated }
     }
 
     /// Modifies the keys, which must remain sorted.
@@ -84,13 +85,13 @@ mod tests {
     proptest! {
         #[test]
         fn search_matches_full_key_comparison(
-            shared in any_key(),
-            ends in btree_set(any_key(), 0..30),
+            prefix in any_key(),
+            suffixes in btree_set(any_key(), 0..30),
             others in vec(any_key(), 10),
         ) {
-            let full_key = |end: &Vec<u8>| [&*shared, end].concat();
-            let separators = Separators::new(ends.iter().map(|end| full_key(end).into()).collect());
-            for key in ends.iter().chain(&others).map(full_key).chain(others.iter().cloned()) {
+            let full_key = |suffix: &Vec<u8>| [&*prefix, suffix].concat();
+            let separators = Separators::new(suffixes.iter().map(|suffix| full_key(suffix).into()).collect());
+            for key in suffixes.iter().chain(&others).map(full_key).chain(others.iter().cloned()) {
                 let expected = separators.iter().filter(|separator| ***separator <= *key).count();
                 prop_assert_eq!(separators.upper_bound(&key), expected, "{:?}", key);
             }

@@ -150,13 +150,13 @@ impl Store {
         }
     }
 
-    async fn send_admin_command(&self, node: NodeId, order: Order) -> Result<(), ClusterError> {
+    async fn send_admin_command(&self, node: NodeId, command: Order) -> Result<(), ClusterError> {
         let metrics = server_metrics(&self.inner.raft);
         let info = metrics.membership_config.membership().get_node(&node).cloned();
         let address = info.ok_or(ClusterError::UnknownNode(node))?.raft_addr;
         let peers = Arc::clone(&self.inner.peers);
         let request = self.runtime.handle.spawn(async move {
-            let request = OrderRequest { header: Some(peers.header(node)), order: Some(order) };
+            let request = OrderRequest { header: Some(peers.header(node)), order: Some(command) };
             timeout(ADMIN_COMMAND_TIMEOUT, async { peers.store(node, &address)?.order(request).await }).await
         });
         let reason = match request.await {

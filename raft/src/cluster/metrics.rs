@@ -9,7 +9,7 @@ impl Store {
     #[must_use]
     pub fn metrics(&self) -> StoreMetrics {
         let inner = &self.inner;
-        let count = |number: usize| u64::try_from(number).unwrap_or(u64::MAX);
+        let to_u64 = |number: usize| u64::try_from(number).unwrap_or(u64::MAX);
         let read = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let (batches, syncs) = (&inner.batcher.counters, &inner.wal.syncs);
         let sizes = batches.sizes.read();
@@ -22,7 +22,7 @@ impl Store {
             batches: sizes.count,
             batch_commands: sizes.sum,
             batch_bytes: read(&batches.bytes),
-            queued: count(inner.batcher.queued()),
+            queued: to_u64(inner.batcher.queued()),
             refused: read(&batches.refused),
             unknown: read(&batches.unknown),
             batch_last_micros: read(&batches.latency.last),
@@ -34,11 +34,11 @@ impl Store {
             sync_max_micros: syncs.max.swap(0, Ordering::Relaxed),
             syncs: inner.wal.syncs(),
             log_bytes_written: inner.wal.bytes_written(),
-            log_entries: count(log.entries),
-            log_bytes: count(log.bytes),
+            log_entries: to_u64(log.entries),
+            log_bytes: to_u64(log.bytes),
             applied_index: data.last_applied.map_or(0, |id| id.index),
             snapshot_index: data.snapshot.map_or(0, |id| id.index),
-            records: count(state.len()),
+            records: to_u64(state.len()),
             history_rows: state.history().number,
             duplicates: read(&inner.counters.duplicates),
             forwarded: read(&inner.forwarder.counters.answered),
@@ -54,7 +54,7 @@ impl Store {
             history_failures: history.failures,
             checkpoint_index: checkpoints.newest().map_or(0, |checkpoint| checkpoint.index),
             digest_micros: read(&checkpoints.digest_micros),
-            diverged_nodes: count(checkpoints.diverged_nodes().len()),
+            diverged_nodes: to_u64(checkpoints.diverged_nodes().len()),
             divergences: read(&checkpoints.divergences),
         }
     }

@@ -106,9 +106,9 @@ fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, Ope
 }
 
 /// Checks that there is no gap between the latest snapshot and the log.
-async fn check_continuity(disk: &mut Storage) -> Result<(), OpenError> {
-    let log = disk.log.get_log_state().await.map_err(raft_error)?;
-    match (log.last_purged_log_id, disk.state.last_applied()) {
+async fn check_continuity(storage: &mut Storage) -> Result<(), OpenError> {
+    let log = storage.log.get_log_state().await.map_err(raft_error)?;
+    match (log.last_purged_log_id, storage.state.last_applied()) {
         (Some(purged), snapshot) if snapshot.is_none_or(|snapshot| snapshot.index < purged.index) => {
             Err(OpenError::Gap { snapshot: snapshot.map_or(0, |id| id.index), purged: purged.index })
         }

@@ -154,10 +154,10 @@ fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
 
 /// Returns true if removed rows outnumber live ones. sled reuses freed space but never releases it, so compaction
 /// copies the live rows to a new database.
-fn should_compact(opened: &OpenDatabase) -> Result<bool, HistoryError> {
-    let removed = opened.reader.anchor().number;
-    let before = opened.meta.get(COMPACTED_KEY)?.and_then(|value| row_number(&value)).unwrap_or(0);
-    let live_rows = opened.reader.tail()?.number.saturating_sub(removed);
+fn should_compact(database: &OpenDatabase) -> Result<bool, HistoryError> {
+    let removed = database.reader.anchor().number;
+    let before = database.meta.get(COMPACTED_KEY)?.and_then(|value| row_number(&value)).unwrap_or(0);
+    let live_rows = database.reader.tail()?.number.saturating_sub(removed);
     Ok(removed.saturating_sub(before) >= live_rows.max(COMPACTION_MIN_ROWS))
 }
 

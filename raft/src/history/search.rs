@@ -12,7 +12,7 @@ use super::search_index::{Segment, kind_code, segment_of};
 use super::{HistoryError, HistoryReader};
 
 /// Limit on page offset plus page size when sorting by a text column.
-pub const SORTED_MAX: u64 = 100_000;
+pub const MAX_SORTED_ROWS: u64 = 100_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchResult {
@@ -108,7 +108,7 @@ impl<'a> CompiledFilter<'a> {
 
 /// Returns the offsets of the matching rows within the segment.
 fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Vec<u16> {
-    let mut tests: Vec<CompiledCondition<'_>> =
+    let mut matchers: Vec<CompiledCondition<'_>> =
         query.conditions.iter().map(|condition| CompiledCondition::new(condition, segment)).collect();
     let mut filter = CompiledFilter::new(&query.filter, segment);
     let kind = kind_code(query.kind);
@@ -116,15 +116,15 @@ fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Ve
     let rows = (segment.first..).zip(segment.times.iter().zip(&segment.kinds)).enumerate();
     let mut offsets = Vec::new();
     for (offset, (number, (at, row_kind))) in rows {
-        let outside = *row_kind != kind || *at < from || *at >= until || !numbers.contains(&number);
-        if outside {
+        let excluded = *row_kind != kind || *at < from || *at >= until || !numbers.contains(&number);
+        if excluded {
             continue;
         }
         let mut is_match = |test: &mut CompiledCondition<'_>| test.matches(offset, number, *at);
-        let matches = if query.any && !tests.is_empty() {
-            tests.iter_mut().any(&mut is_match)
+        let matches = if query.any && !matchers.is_empty() {
+            matchers.iter_mut().any(&mut is_match)
         } else {
-            tests.iter_mut().all(&mut is_match)
+            matchers.iter_mut().all(&mut is_match)
         };
         if matches && filter.matches(offset, number, *at) {
             offsets.extend(u16::try_from(offset));
@@ -179,7 +179,7 @@ impl HistoryReader {
             })?;
             total += count;
             best.append(&mut rows);
-            if total.min(limit) > SORTED_MAX {
+            if total.min(limit) > MAX_SORTED_ROWS {
                 return Err(HistoryError::TooManyToSort);
             }
             keep_top(&mut best, query, limit);
@@ -210,8 +210,8 @@ fn keep_top<T: Ord>(rows: &mut Vec<(T, u64)>, query: &Query, limit: u64) {
     }
 }
 
-fn compare_rows<T: Ord>(query: &Query, one: &(T, u64), other: &(T, u64)) -> Ordering {
-    if query.descending { other.cmp(one) } else { one.cmp(other) }
+fn compare_rows<T: Ord>(query: &Query, left: &(T, u64), right: &(T, u64)) -> Ordering {
+    if query.descending { right.cmp(left) } else { left.cmp(right) }
 }
 
 fn page(numbers: impl Iterator<Item = u64>, query: &Query) -> Vec<u64> {

@@ -249,7 +249,7 @@ impl Index {
             let last = complete.min(*row_range(segment_of(next)).end());
             let rows = history.range(next, last, ROWS_PER_READ)?;
             let Some(active) = &mut segments.active else { return Ok(()) };
-            add_all(active, next, &rows)?;
+            add_rows(active, next, &rows)?;
             if active.segment.next_row() > *row_range(segment_of(next)).end() {
                 let full = SegmentBuilder::new(active.segment.next_row());
                 let full = Arc::new(std::mem::replace(active, full).segment);
@@ -307,9 +307,9 @@ impl Index {
         let segment = match self.read(number, history) {
             Some(segment) => Arc::new(segment),
             None => {
-                let built = Arc::new(self.build(number, history)?);
-                self.write(number, &built);
-                built
+                let new_segment = Arc::new(self.build(number, history)?);
+                self.write(number, &new_segment);
+                new_segment
             }
         };
         self.lock().cache(number, &segment);
@@ -322,7 +322,7 @@ impl Index {
         while builder.segment.next_row() <= end {
             self.check_stopped()?;
             let next = builder.segment.next_row();
-            add_all(&mut builder, next, &history.range(next, end, ROWS_PER_READ)?)?;
+            add_rows(&mut builder, next, &history.range(next, end, ROWS_PER_READ)?)?;
         }
         Ok(builder.segment)
     }
@@ -356,10 +356,10 @@ impl Index {
 
     fn try_write(&self, number: u64, segment: &Segment) -> Result<(), HistoryError> {
         let plain = codec::encode_plain(segment).map_err(|_| HistoryError::CorruptRow(segment.first))?;
-        let packed = zstd::encode_all(&*plain, ZSTD_LEVEL).map_err(io_error("compress", &self.dir))?;
+        let compressed = zstd::encode_all(&*plain, ZSTD_LEVEL).map_err(io_error("compress", &self.dir))?;
         let mut bytes = MAGIC.to_vec();
-        bytes.extend_from_slice(&crc32fast::hash(&packed).to_le_bytes());
-        bytes.extend_from_slice(&packed);
+        bytes.extend_from_slice(&crc32fast::hash(&compressed).to_le_bytes());
+        bytes.extend_from_slice(&compressed);
         fs::create_dir_all(&self.dir).map_err(io_error("create", &self.dir))?;
         let (path, temporary) = (self.path(number), locked(&self.temp_path));
         fs::write(&*temporary, bytes).map_err(io_error("write", &temporary))?;
@@ -368,7 +368,7 @@ impl Index {
 }
 
 /// Adds rows, which must be contiguous.
-fn add_all(builder: &mut SegmentBuilder, next: u64, rows: &[ChainedRow]) -> Result<(), HistoryError> {
+fn add_rows(builder: &mut SegmentBuilder, next: u64, rows: &[ChainedRow]) -> Result<(), HistoryError> {
     if rows.is_empty() {
         return Err(HistoryError::CorruptRow(next));
     }

@@ -135,11 +135,11 @@ impl Writer {
         }
         // Fast path: the new rows extend a contiguous tail, so no scan for gaps is needed.
         let count = u64::try_from(hashes.len()).unwrap_or(u64::MAX);
-        let has_no_gap = complete == before.number
+        let is_contiguous = complete == before.number
             && Some(first_new) == before.number.checked_add(1)
             && before.number.saturating_add(count) == self.tail.number;
         let complete =
-            if has_no_gap { self.tail.number } else { self.reader.last_contiguous_after(complete)? };
+            if is_contiguous { self.tail.number } else { self.reader.last_contiguous_after(complete)? };
         self.reader.counters.contiguous.store(complete, Ordering::Release);
         Ok(())
     }

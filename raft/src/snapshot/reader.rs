@@ -5,8 +5,8 @@ use std::io::{BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use super::{
-    BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotError, SnapshotFile,
-    SnapshotHeader, TAIL_LEN, corrupt,
+    BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD_BYTES, SectionCounts, SnapshotError,
+    SnapshotFile, SnapshotHeader, TAIL_LEN, corrupt,
 };
 use crate::codec::{self, EnvelopeKind, check_record_count, first_record};
 use crate::disk::io_error;
@@ -39,21 +39,21 @@ impl SnapshotReader {
     pub fn open(path: &Path, cluster: ClusterId) -> Result<Self, SnapshotError> {
         let mut input = BufReader::new(File::open(path).map_err(io_error("open", path))?);
         let length = input.seek(SeekFrom::End(0)).map_err(io_error("read", path))?;
-        let tail_at = length.checked_sub(TAIL_LEN).ok_or_else(|| corrupt(path, "file too short"))?;
-        let tail: [u8; 12] = read_at(&mut input, tail_at, path)?;
+        let tail_offset = length.checked_sub(TAIL_LEN).ok_or_else(|| corrupt(path, "file too short"))?;
+        let tail: [u8; 12] = read_at(&mut input, tail_offset, path)?;
         let [f0, f1, f2, f3, marker @ ..] = tail;
         if marker != END_MARKER {
             return Err(corrupt(path, "the end marker is missing"));
         }
         let footer_len = u64::from(u32::from_le_bytes([f0, f1, f2, f3]));
-        let footer_at = tail_at
+        let footer_offset = tail_offset
             .checked_sub(footer_len)
             .filter(|_| footer_len < 1024)
             .ok_or_else(|| corrupt(path, "invalid footer length"))?;
         let footer: Footer =
-            read_envelope(&mut input, EnvelopeKind::SnapshotFooter, footer_at, tail_at, path)?.0;
+            read_envelope(&mut input, EnvelopeKind::SnapshotFooter, footer_offset, tail_offset, path)?.0;
         let (header, header_len): (SnapshotHeader, u64) =
-            read_envelope(&mut input, EnvelopeKind::SnapshotHeader, 0, footer_at, path)?;
+            read_envelope(&mut input, EnvelopeKind::SnapshotHeader, 0, footer_offset, path)?;
         if header.cluster != cluster {
             let found = header.cluster;
             return Err(SnapshotError::WrongCluster { path: path.to_owned(), expected: cluster, found });
@@ -62,7 +62,7 @@ impl SnapshotReader {
             file: SnapshotFile { path: path.to_owned(), header },
             input,
             footer,
-            remaining: footer_at.saturating_sub(header_len),
+            remaining: footer_offset.saturating_sub(header_len),
             blocks: 0,
             counter: SectionCounts::default(),
             crcs: crc32fast::Hasher::new(),
@@ -116,7 +116,7 @@ impl SnapshotReader {
         let raw_len = u32::from_le_bytes([r0, r1, r2, r3]);
         let stored_len = u32::from_le_bytes([s0, s1, s2, s3]);
         let size = u64::from(stored_len).saturating_add(18);
-        let raw_len = usize::try_from(raw_len).ok().filter(|len| *len <= MAX_RECORD + 4);
+        let raw_len = usize::try_from(raw_len).ok().filter(|len| *len <= MAX_RECORD_BYTES + 4);
         let (Some(raw_len), Some(remaining), BLOCK_TAG) = (raw_len, self.remaining.checked_sub(size), tag)
         else {
             return Err(too_long());

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 
 use super::{
-    BLOCK_BYTES, BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotDir,
-    SnapshotError, SnapshotFile, SnapshotHeader, TempFile, ZSTD_LEVEL, corrupt,
+    BLOCK_BYTES, BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD_BYTES, SectionCounts,
+    SnapshotDir, SnapshotError, SnapshotFile, SnapshotHeader, TempFile, ZSTD_LEVEL, corrupt,
 };
 use crate::codec::{self, EnvelopeKind};
 use crate::disk::io_error;
@@ -25,7 +25,7 @@ pub struct SnapshotWriter {
     block_records: u32,
     blocks: u64,
     /// Bytes written since the last sync.
-    unsynced: usize,
+    unsynced_bytes: usize,
     counter: SectionCounts,
     crcs: crc32fast::Hasher,
 }
@@ -55,7 +55,7 @@ impl SnapshotDir {
             block: Vec::new(),
             block_records: 0,
             blocks: 0,
-            unsynced: 0,
+            unsynced_bytes: 0,
             counter: SectionCounts::default(),
             crcs: crc32fast::Hasher::new(),
         })
@@ -66,7 +66,7 @@ impl SnapshotWriter {
     /// Adds a record of up to 64 MiB. The records of a section must be contiguous.
     pub fn push(&mut self, section: u8, record: &[u8]) -> Result<(), SnapshotError> {
         let length = match u32::try_from(record.len()) {
-            Ok(length) if record.len() <= MAX_RECORD => length,
+            Ok(length) if record.len() <= MAX_RECORD_BYTES => length,
             _ => return Err(SnapshotError::RecordTooLong(record.len())),
         };
         let full = self.block.len() + 4 + record.len() > BLOCK_BYTES;
@@ -96,9 +96,9 @@ impl SnapshotWriter {
         for part in [head.as_slice(), &crc, &stored] {
             self.file.write_all(part).map_err(io_error("write", path))?;
         }
-        self.unsynced += stored.len();
-        if self.unsynced >= SYNC_INTERVAL_BYTES {
-            self.unsynced = 0;
+        self.unsynced_bytes += stored.len();
+        if self.unsynced_bytes >= SYNC_INTERVAL_BYTES {
+            self.unsynced_bytes = 0;
             self.file.flush().map_err(io_error("write", path))?;
             self.file.get_ref().sync_data().map_err(io_error("sync", path))?;
         }

@@ -57,19 +57,19 @@ impl State {
         self.add_parts(&mut parts).is_continue().then(|| parts.hasher.finalize().into())
     }
 
-    fn add_parts(&self, parts: &mut DigestBuilder<'_>) -> ControlFlow<()> {
+    fn add_parts(&self, builder: &mut DigestBuilder<'_>) -> ControlFlow<()> {
         let count = |number: usize| u64::try_from(number).unwrap_or(u64::MAX);
-        parts.add(|to| codec::write_plain(&self.records.sizes().map(count), to))?;
-        self.records.feed_digest(&mut |part| parts.add(part))?;
+        builder.add(|to| codec::write_plain(&self.records.sizes().map(count), to))?;
+        self.records.feed_digest(&mut |part| builder.add(part))?;
         for (id, session) in &self.sessions {
             let head = (id, session.node, session.incarnation, session.floor, session.last_used);
-            parts.add(|to| codec::write_plain(&(head, count(session.outcomes.len())), to))?;
+            builder.add(|to| codec::write_plain(&(head, count(session.outcomes.len())), to))?;
             for outcome in &*session.outcomes {
-                parts.add(|to| codec::write_plain(outcome, to))?;
+                builder.add(|to| codec::write_plain(outcome, to))?;
             }
         }
         let Counters { revision, created, sessions, time } = self.counters;
         let counters = (revision, created, sessions, time, self.history.number, self.history.hash);
-        parts.add(|to| codec::write_plain(&counters, to))
+        builder.add(|to| codec::write_plain(&counters, to))
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::Outcome;
 
-pub(super) const OUTCOMES_MAX: usize = 4096;
+pub(super) const MAX_OUTCOMES: usize = 4096;
 
 /// A node's session: which of its transactions were applied, and with what outcome.
 /// Stored in snapshots, so the fields and their order must not change.
@@ -49,7 +49,7 @@ impl Session {
         // rather than applied twice.
         self.floor = self.floor.max(acked_below);
         while let Some(&(oldest, _)) = outcomes.front()
-            && (oldest < self.floor || outcomes.len() > OUTCOMES_MAX)
+            && (oldest < self.floor || outcomes.len() > MAX_OUTCOMES)
         {
             outcomes.pop_front();
             self.floor = self.floor.max(oldest.saturating_add(1));

@@ -215,7 +215,7 @@ impl Records {
     pub(super) fn restore_index(&mut self, index: &IndexKey, revision: Revision) {
         let prefix = encode_index_key(index);
         let mut members = 0;
-        self.each_member(&prefix, |_| members += 1);
+        self.for_each_member(&prefix, |_| members += 1);
         self.put_index_meta(&prefix, index, revision, members);
     }
 
@@ -261,12 +261,12 @@ impl Records {
         let prefix = encode_index_key(index);
         let Some((revision, _)) = self.get_index_meta(&prefix) else { return (Revision(0), Vec::new()) };
         let mut members = Vec::new();
-        self.each_member(&prefix, |member| members.push(key(member)));
+        self.for_each_member(&prefix, |member| members.push(key(member)));
         (revision, members)
     }
 
     /// Calls `visit` with each encoded key in an index.
-    fn each_member(&self, prefix: &[u8], mut visit: impl FnMut(&[u8])) {
+    fn for_each_member(&self, prefix: &[u8], mut visit: impl FnMut(&[u8])) {
         self.members
             .iter_from(prefix)
             .map_while(|(member, _)| member.strip_prefix(prefix))

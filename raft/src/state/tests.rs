@@ -12,7 +12,7 @@ use tessera_core::record::{
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::user::Owner;
 
-use super::outcome_cache::OUTCOMES_MAX;
+use super::outcome_cache::MAX_OUTCOMES;
 use super::*;
 
 fn token(owner: Option<u8>, realm: u8) -> Record {
@@ -318,12 +318,12 @@ fn acknowledged_outcomes_are_forgotten_and_never_applied_again() {
 #[test]
 fn session_cache_is_bounded() {
     let mut state = state_with_sessions();
-    let count = u64::try_from(OUTCOMES_MAX).unwrap() + 50;
+    let count = u64::try_from(MAX_OUTCOMES).unwrap() + 50;
     for sequence in 1..=count {
         outcome(&mut state, write(1, sequence, 0, 1));
     }
     let (_, session) = state.sessions().next().unwrap();
-    assert_eq!(session.outcomes.len(), OUTCOMES_MAX);
+    assert_eq!(session.outcomes.len(), MAX_OUTCOMES);
     assert_eq!(outcome(&mut state, write(1, 50, 0, 99)), Outcome::UnknownSession);
     assert!(matches!(outcome(&mut state, write(1, 51, 0, 99)), Outcome::Duplicate(_)));
 }

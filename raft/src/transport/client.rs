@@ -13,7 +13,7 @@ use tonic::{Code, Status};
 
 use super::pipeline::{Pipeline, Pipelines, Requests, SentRequest};
 use super::{
-    CONNECT_TIMEOUT, CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, member_name, node_name,
+    CONNECT_TIMEOUT, CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, member_name, node_name,
     protobuf, required,
 };
 use crate::batcher::Backlog;
@@ -211,11 +211,11 @@ impl Peers {
         let store = self.open(name, address)?;
         let peer = PeerChannels {
             raft: RaftClient::new(raft)
-                .max_decoding_message_size(MESSAGE_MAX)
-                .max_encoding_message_size(MESSAGE_MAX),
+                .max_decoding_message_size(MAX_MESSAGE_BYTES)
+                .max_encoding_message_size(MAX_MESSAGE_BYTES),
             store: StoreClient::new(store)
-                .max_decoding_message_size(MESSAGE_MAX)
-                .max_encoding_message_size(MESSAGE_MAX),
+                .max_decoding_message_size(MAX_MESSAGE_BYTES)
+                .max_encoding_message_size(MAX_MESSAGE_BYTES),
         };
         channels.insert(target, (address.to_owned(), peer.clone()));
         Ok(peer)

@@ -39,14 +39,14 @@ fn request_size(request: &proto::ForwardRequest) -> usize {
     }
 }
 
-type Pending = BTreeMap<u64, oneshot::Sender<Reply>>;
+type PendingReplies = BTreeMap<u64, oneshot::Sender<Reply>>;
 
 #[derive(Debug)]
 struct LeaderLink {
     leader: NodeId,
     requests: Writer<proto::ForwardRequest>,
     /// The requests that are awaiting a reply, or `None` once the stream is closed.
-    pending: Mutex<Option<Pending>>,
+    pending: Mutex<Option<PendingReplies>>,
     next_id: AtomicU64,
 }
 
@@ -150,8 +150,8 @@ impl Forwarder {
     }
 
     /// Asks the leader for a read index.
-    pub(crate) async fn read_index(&self, leader: NodeId, info: &Member) -> Option<u64> {
-        let reply = self.request(leader, info, Request::ReadIndex(true)).await;
+    pub(crate) async fn read_index(&self, leader: NodeId, member: &Member) -> Option<u64> {
+        let reply = self.request(leader, member, Request::ReadIndex(true)).await;
         if let Reply::ReadIndex(index) = reply { Some(index) } else { None }
     }
 
@@ -188,12 +188,12 @@ impl Forwarder {
         self.link.load_full().filter(|link| link.leader == leader && !link.is_closed())
     }
 
-    async fn new_link(&self, leader: NodeId, info: &Member) -> Result<Arc<LeaderLink>, Status> {
+    async fn new_link(&self, leader: NodeId, member: &Member) -> Result<Arc<LeaderLink>, Status> {
         let _guard = self.open_lock.lock().await;
         if let Some(link) = self.current_link(leader) {
             return Ok(link);
         }
-        let (peers, address) = (self.peers.clone(), info.raft_addr.clone());
+        let (peers, address) = (self.peers.clone(), member.raft_addr.clone());
         let opened = self.runtime.spawn(async move {
             timeout(OPEN_TIMEOUT, open(&peers, leader, &address))
                 .await
@@ -221,7 +221,7 @@ async fn open(peers: &Peers, leader: NodeId, address: &str) -> Result<Arc<Leader
     let outgoing = futures::StreamExt::chain(stream::once(std::future::ready(first)), messages);
     // No request can be queued until the leader accepts the stream, so a failure here means that nothing was proposed.
     let replies = peers.store(leader, address)?.forward(outgoing).await?.into_inner();
-    let pending = Mutex::new(Some(Pending::new()));
+    let pending = Mutex::new(Some(PendingReplies::new()));
     let link = Arc::new(LeaderLink { leader, requests, pending, next_id: AtomicU64::new(1) });
     tokio::spawn(link.clone().read_replies(replies));
     Ok(link)
@@ -233,11 +233,11 @@ mod tests {
 
     #[tokio::test]
     async fn cancelled_requests_do_not_accumulate() {
-        let ((requests, _queued), pending) = (queue(9), Mutex::new(Some(Pending::new())));
+        let ((requests, _queued), pending) = (queue(9), Mutex::new(Some(PendingReplies::new())));
         let link = LeaderLink { leader: 1, requests, pending, next_id: AtomicU64::new(1) };
         for _ in 0..3 {
             assert!(timeout(Duration::ZERO, link.request(Request::Clock(true))).await.is_err());
         }
-        assert_eq!(locked(&link.pending).as_ref().map(Pending::len), Some(1));
+        assert_eq!(locked(&link.pending).as_ref().map(PendingReplies::len), Some(1));
     }
 }

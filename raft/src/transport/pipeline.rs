@@ -68,7 +68,7 @@ fn index(id: Option<proto::LogId>) -> Option<u64> {
 }
 
 /// The sending end of the stream.
-struct Outgoing {
+struct SendState {
     requests: mpsc::UnboundedSender<proto::AppendRequest>,
     vote: Option<proto::VoteValue>,
     /// The latest request that asked for a reply.
@@ -78,7 +78,7 @@ struct Outgoing {
     in_flight: VecDeque<SentRequest>,
 }
 
-impl Outgoing {
+impl SendState {
     fn has_room(&self) -> bool {
         self.in_flight.len() < MAX_IN_FLIGHT_REQUESTS
             && self.in_flight.iter().map(|sent| sent.bytes).sum::<usize>() < MAX_READ_BYTES
@@ -95,7 +95,7 @@ impl Outgoing {
     }
 
     /// Sends the part of `request` that has not been sent yet: entries, a commit update or a heartbeat.
-    fn send_remaining(&mut self, mut request: proto::AppendRequest, more_follows: bool) {
+    fn send_remaining(&mut self, mut request: proto::AppendRequest, has_more: bool) {
         request.entries.retain(|entry| index(entry.log_id) > index(self.latest.last));
         request.previous = self.latest.last;
         if !request.entries.is_empty() {
@@ -104,7 +104,7 @@ impl Outgoing {
             if self.has_room() {
                 self.send(request);
             }
-        } else if index(request.committed) > self.committed && !more_follows {
+        } else if index(request.committed) > self.committed && !has_more {
             self.send(proto::AppendRequest { is_notice: true, ..request });
         }
     }
@@ -112,7 +112,7 @@ impl Outgoing {
 
 /// The leader's end of the stream to one member.
 pub(super) struct Pipeline {
-    outgoing: Arc<Mutex<Outgoing>>,
+    outgoing: Arc<Mutex<SendState>>,
     /// The last entry that the follower has acknowledged. The channel is closed when the stream ends.
     matched: watch::Receiver<Option<proto::LogId>>,
     reader: AbortHandle,
@@ -148,7 +148,7 @@ impl Pipeline {
     {
         let (requests, queue) = mpsc::unbounded_channel();
         let outgoing =
-            Outgoing { requests, vote, latest: accepted, committed: None, in_flight: VecDeque::new() };
+            SendState { requests, vote, latest: accepted, committed: None, in_flight: VecDeque::new() };
         let outgoing = Arc::new(Mutex::new(outgoing));
         let (confirm, matched) = watch::channel(accepted.last);
         let (replies, window) = (open(UnboundedReceiverStream::new(queue)), outgoing.clone());
@@ -169,7 +169,7 @@ impl Pipeline {
     ///
     /// Returns `None` if the stream has closed or the request does not continue it. If `more_follows` is set, the
     /// commit update is piggybacked on the next entry. Cancel safe: a repeated request waits for the same responses.
-    pub(super) async fn append(&mut self, request: proto::AppendRequest, more_follows: bool) -> Option<Ack> {
+    pub(super) async fn append(&mut self, request: proto::AppendRequest, has_more: bool) -> Option<Ack> {
         self.matched.has_changed().ok()?;
         let first = index(request.entries.first().map_or(request.previous, |entry| entry.log_id));
         let last = index(request.entries.last().map_or(request.previous, |entry| entry.log_id));
@@ -178,7 +178,7 @@ impl Pipeline {
             if request.vote != outgoing.vote || index(request.previous) > index(outgoing.latest.last) {
                 return None;
             }
-            outgoing.send_remaining(request, more_follows);
+            outgoing.send_remaining(request, has_more);
         }
         let matched = *self.matched.wait_for(|matched| index(*matched) >= first).await.ok()?;
         Some(if index(matched) >= last { Ack::All } else { Ack::UpTo(matched) })
@@ -187,7 +187,7 @@ impl Pipeline {
 
 /// This node's open pipelines, each paired with the follower's node ID.
 #[derive(Default)]
-pub(super) struct Pipelines(Mutex<Vec<(u64, Weak<Mutex<Outgoing>>)>>);
+pub(super) struct Pipelines(Mutex<Vec<(u64, Weak<Mutex<SendState>>)>>);
 
 impl Pipelines {
     pub(super) fn add(&self, member: u64, pipeline: &Pipeline) {

@@ -207,8 +207,8 @@ impl RaftNetwork<TypeConfig> for Connection {
     }
 
     fn backoff(&self) -> Backoff {
-        let doubled = |wait: &Duration| Some((*wait * 2).min(BACKOFF_MAX));
-        Backoff::new(std::iter::successors(Some(BACKOFF_MIN), doubled))
+        let next_delay = |wait: &Duration| Some((*wait * 2).min(BACKOFF_MAX));
+        Backoff::new(std::iter::successors(Some(BACKOFF_MIN), next_delay))
     }
 }
 

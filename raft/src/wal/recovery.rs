@@ -299,8 +299,8 @@ fn read_segment(
                 if let Some(later) = find_later_write(rest, sequence) {
                     return Err((offset, Corruption::BadRecord { error, later }));
                 }
-                let torn = rest.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
-                torn_bytes = byte_offset(torn);
+                let torn_len = rest.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+                torn_bytes = byte_offset(torn_len);
                 break;
             }
         }
@@ -314,8 +314,8 @@ fn find_later_write(bytes: &[u8], bad_sequence: u64) -> Option<u64> {
         let rest = bytes.get(at..)?;
         let claimed = peek_sequence(rest)?;
         // No segment has this many records. The bound only avoids needless checksum computations.
-        let plausible = claimed > bad_sequence && claimed - bad_sequence < 1 << 32;
-        let decoded = plausible.then(|| Record::decode(rest).ok())??;
+        let is_plausible = claimed > bad_sequence && claimed - bad_sequence < 1 << 32;
+        let decoded = is_plausible.then(|| Record::decode(rest).ok())??;
         let write_start = decoded.sequence.saturating_sub(u64::from(decoded.index_in_write));
         (write_start > bad_sequence).then_some(decoded.sequence)
     })

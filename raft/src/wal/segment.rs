@@ -18,9 +18,9 @@ use crate::ids::ClusterId;
 pub(super) const SEGMENT_HEADER_LEN: usize = 64;
 const SEGMENT_HEADER_BYTES: u64 = 64;
 const MAGIC: [u8; 8] = *b"TSSRWAL\n";
-const FORMAT: u32 = 1;
+const FORMAT_VERSION: u32 = 1;
 /// Size of each zero-filled preallocation.
-const FILL_STEP: u64 = 1024 * 1024;
+const ZERO_FILL_BYTES: u64 = 1024 * 1024;
 static ZEROS: [u8; 64 * 1024] = [0; 64 * 1024];
 const EXTENSION: &str = "wal";
 
@@ -40,7 +40,7 @@ pub enum HeaderError {
     #[error("the segment header is corrupt")]
     Corrupt,
     /// The segment was written by an incompatible version.
-    #[error("unsupported segment format {found}; this version reads format {FORMAT}")]
+    #[error("unsupported segment format {found}; this version reads format {FORMAT_VERSION}")]
     Format { found: u32 },
 }
 
@@ -48,7 +48,7 @@ impl SegmentHeader {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(SEGMENT_HEADER_LEN);
         out.extend_from_slice(&MAGIC);
-        out.extend_from_slice(&FORMAT.to_le_bytes());
+        out.extend_from_slice(&FORMAT_VERSION.to_le_bytes());
         out.extend_from_slice(&[0; 4]);
         out.extend_from_slice(&self.cluster.0.to_le_bytes());
         out.extend_from_slice(&self.node.to_le_bytes());
@@ -76,7 +76,7 @@ impl SegmentHeader {
         if reserved != 0 || padding != 0 || crc != crc32fast::hash(covered) {
             return Err(HeaderError::Corrupt);
         }
-        if format != FORMAT {
+        if format != FORMAT_VERSION {
             return Err(HeaderError::Format { found: format });
         }
         Ok(header)
@@ -183,9 +183,9 @@ impl ActiveSegment {
         Ok(SealedSegment { path: self.path, last_index: self.last_index })
     }
 
-    /// Writes zeros from offset `from` to the next multiple of [`FILL_STEP`].
+    /// Writes zeros from offset `from` to the next multiple of [`ZERO_FILL_BYTES`].
     fn fill(&mut self, from: u64) -> io::Result<()> {
-        let end = from.saturating_add(1).next_multiple_of(FILL_STEP);
+        let end = from.saturating_add(1).next_multiple_of(ZERO_FILL_BYTES);
         let mut at = from;
         while at < end {
             let step = usize::try_from(end - at).unwrap_or(ZEROS.len()).min(ZEROS.len());

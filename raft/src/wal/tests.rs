@@ -87,17 +87,17 @@ fn bit_flips_in_record_header_and_mark_are_detected() {
     entry(EntryKind::Normal, b"batch").encode_into(7, 1, &mut record).unwrap();
     let header = SegmentHeader { cluster: CLUSTER, node: 2, number: 3, first_sequence: 4 }.encode();
     let mark = HighWaterMark::new(2, 9, Some(POSITION), None).encode();
-    let flipped = |bytes: &[u8], bit: usize| {
+    let flip_bit = |bytes: &[u8], bit: usize| {
         let mut bytes = bytes.to_vec();
         bytes[bit / 8] ^= 1 << (bit % 8);
         bytes
     };
     for bit in 0..record.len() * 8 {
-        assert!(Record::decode(&flipped(&record, bit)).is_err(), "record, bit {bit}");
+        assert!(Record::decode(&flip_bit(&record, bit)).is_err(), "record, bit {bit}");
     }
     for bit in 0..64 * 8 {
-        assert!(SegmentHeader::decode(&flipped(&header, bit)).is_err(), "header, bit {bit}");
-        assert!(HighWaterMark::decode(&flipped(&mark, bit)).is_none(), "mark, bit {bit}");
+        assert!(SegmentHeader::decode(&flip_bit(&header, bit)).is_err(), "header, bit {bit}");
+        assert!(HighWaterMark::decode(&flip_bit(&mark, bit)).is_none(), "mark, bit {bit}");
     }
 }
 

@@ -21,9 +21,9 @@ use crate::disk::is_fd_exhaustion;
 use crate::fault_injection;
 
 /// A pass stops taking requests once it has buffered this many bytes.
-const MAX_PASS_BYTES: usize = 4 * 1024 * 1024;
+const MAX_BATCH_BYTES: usize = 4 * 1024 * 1024;
 /// The buffer is freed if it grows beyond this capacity.
-const MAX_RETAINED_BUFFER: usize = 2 * MAX_PASS_BYTES;
+const MAX_RETAINED_BUFFER: usize = 2 * MAX_BATCH_BYTES;
 
 pub(super) enum Request {
     Append { entries: Vec<EntryRecord>, done: Completion },
@@ -97,7 +97,7 @@ impl Writer {
     }
 
     /// Writes and syncs `first` together with any queued requests. The returned flag is true if `Close` was received.
-    fn write_batch(&mut self, first: Request, waiting: &mut Vec<Completion>) -> (io::Result<()>, bool) {
+    fn write_batch(&mut self, first: Request, waiters: &mut Vec<Completion>) -> (io::Result<()>, bool) {
         self.buffer.clear();
         self.staged_records = 0;
         let mut close = false;
@@ -115,13 +115,13 @@ impl Writer {
                 Request::Truncate { from, last, done } => (self.stage_truncate(from, last), done),
                 Request::Purge { upto, done } => (self.stage_purge(upto), done),
             };
-            waiting.push(done);
+            waiters.push(done);
             staged = staged.and(outcome.map_err(io::Error::other));
-            if staged.is_ok() && self.buffer.len() < MAX_PASS_BYTES {
+            if staged.is_ok() && self.buffer.len() < MAX_BATCH_BYTES {
                 next = match early {
                     // Injected bug: acknowledge now, but write only after the delay.
                     Some(end) => {
-                        waiting.drain(..).for_each(|done| done(Ok(())));
+                        waiters.drain(..).for_each(|done| done(Ok(())));
                         self.requests.recv_timeout(end.saturating_duration_since(Instant::now())).ok()
                     }
                     None => self.requests.try_recv().ok(),

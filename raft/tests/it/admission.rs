@@ -36,9 +36,9 @@ async fn wiped_node_is_excluded_until_admitted() {
     assert!(!wiped.is_admitted());
     wait_until("the leader has contacted the node", || wiped.is_claimed_by_other_cluster()).await;
     assert_committed(leader.commit(set("t", 2)).await);
-    let watched = wiped.clone();
+    let wiped_store = wiped.clone();
     assert_stays_true("the node accepts no entries and does not vote", Duration::from_secs(1), move || {
-        !watched.is_initialized() && watched.status().term == 0
+        !wiped_store.is_initialized() && wiped_store.status().term == 0
     })
     .await;
     let statuses = leader.cluster_status().await;
@@ -59,23 +59,23 @@ async fn wiped_node_is_excluded_until_admitted() {
 async fn admitted_node_catches_up_and_stays_admitted() {
     let mut nodes = TestCluster::bootstrap(1, |_| {}).await;
     assert_committed(nodes.get(1).commit(set("t", 1)).await);
-    let joining = open_unadmitted(&nodes, 2).await;
+    let new_node = open_unadmitted(&nodes, 2).await;
     let address = nodes.get(1).listen_addr().to_string();
     let handler = respond_to_join(&nodes.get(1), JoinDecision::Admitted);
-    let JoinResponse::Admitted(genesis) = joining.request_join(&address, None).await else {
+    let JoinResponse::Admitted(genesis) = new_node.request_join(&address, None).await else {
         panic!("not admitted")
     };
-    assert_eq!(handler.await.unwrap(), (2, joining.incarnation(), false));
-    joining.admit(genesis).await.unwrap();
+    assert_eq!(handler.await.unwrap(), (2, new_node.incarnation(), false));
+    new_node.admit(genesis).await.unwrap();
     let member = tessera_raft::cluster::Member {
-        raft_addr: joining.listen_addr().to_string(),
+        raft_addr: new_node.listen_addr().to_string(),
         api_url: String::new(),
     };
     nodes.get(1).add_learner(2, member).await.unwrap();
-    wait_until("the learner has the data", || counter(&*joining.view(), "t") == 1).await;
-    let incarnation = joining.incarnation();
-    joining.kill().await;
-    drop(joining);
+    wait_until("the learner has the data", || counter(&*new_node.view(), "t") == 1).await;
+    let incarnation = new_node.incarnation();
+    new_node.kill().await;
+    drop(new_node);
     let restarted = nodes.start(2).await;
     assert!(restarted.is_admitted() && !restarted.is_founder());
     assert_eq!(restarted.incarnation(), incarnation);

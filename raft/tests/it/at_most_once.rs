@@ -89,8 +89,8 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
         assert!(applied.values().all(|times| *times == 1), "a transaction was applied twice");
         let names: BTreeSet<String> = applied.into_keys().collect();
         assert!(results.acknowledged.is_subset(&names), "an acknowledged transaction is lost");
-        let possible = &results.acknowledged | &results.unknown;
-        assert!(names.is_subset(&possible), "an unexpected transaction was applied");
+        let maybe_applied = &results.acknowledged | &results.unknown;
+        assert!(names.is_subset(&maybe_applied), "an unexpected transaction was applied");
     }
 }
 

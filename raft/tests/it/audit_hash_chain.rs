@@ -40,7 +40,7 @@ fn tamper(data_dir: &Path, mut change: impl FnMut(u64, &mut Vec<u8>)) {
 }
 
 /// Calls `change` with each row's number and its start and end offsets in the block.
-fn each_row(first: u64, block: &mut [u8], mut change: impl FnMut(u64, &mut [u8], usize, usize)) {
+fn for_each_row(first: u64, block: &mut [u8], mut change: impl FnMut(u64, &mut [u8], usize, usize)) {
     let (mut at, mut number) = (2, first);
     while at < block.len() {
         let length = u32::from_be_bytes(block[at + 32..at + ROW_HEADER_LEN].try_into().unwrap());
@@ -71,7 +71,7 @@ async fn modified_row_is_reported() {
     let mut nodes = cluster_with_rows(30).await;
     let victim = nodes.kill_follower().await;
     tamper(&nodes.data_dir(victim), |first, block| {
-        each_row(first, block, |number, bytes, _, end| {
+        for_each_row(first, block, |number, bytes, _, end| {
             if number == 17 {
                 bytes[end - 1] ^= 1;
             }
@@ -96,11 +96,11 @@ async fn rewritten_chain_does_not_match_replicated_head() {
     let victim = nodes.any_follower().await;
     nodes.get(victim).snapshot().await.unwrap();
     wait_until("the snapshot covers all rows", || nodes.get(victim).status().snapshot_index >= 30).await;
-    let genuine = nodes.get(victim).history().hash(10).unwrap().unwrap();
+    let original_hash = nodes.get(victim).history().hash(10).unwrap().unwrap();
     nodes.kill(victim).await;
     let mut previous = [0; 32];
     tamper(&nodes.data_dir(victim), |first, block| {
-        each_row(first, block, |number, bytes, at, end| {
+        for_each_row(first, block, |number, bytes, at, end| {
             if number == 17 {
                 bytes[end - 1] ^= 1;
             }
@@ -110,7 +110,7 @@ async fn rewritten_chain_does_not_match_replicated_head() {
     });
     let store = nodes.start(victim).await;
     nodes.leader().await;
-    assert_eq!(store.history().hash(10).unwrap(), Some(genuine), "earlier rows must be unchanged");
+    assert_eq!(store.history().hash(10).unwrap(), Some(original_hash), "earlier rows must be unchanged");
     assert_eq!(chain_error(&store).await, Some(ChainError::HeadMismatch(30)));
 }
 

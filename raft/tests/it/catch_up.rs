@@ -8,14 +8,14 @@ use tokio::task::JoinSet;
 use crate::support::{TestCluster, assert_committed, counter, set, wait_until};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_missed_thousands_of_transactions_catches_up_by_itself() {
+async fn node_catches_up_on_thousands_of_transactions() {
     assert_catches_up(2_000, 50).await;
 }
 
 mod soak {
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "soak: 100,000 transactions"]
-    async fn a_node_that_missed_a_hundred_thousand_transactions_catches_up_by_itself() {
+    async fn node_catches_up_on_100k_transactions() {
         super::assert_catches_up(100_000, 500).await;
     }
 }
@@ -36,7 +36,7 @@ async fn assert_catches_up(transactions: u64, concurrency: u64) {
     let revision_before = nodes.get(offline).barrier().await.unwrap().revision();
     nodes.kill(offline).await;
     let leader = nodes.get(nodes.leader().await);
-    let last_before = leader.status().last_log_index;
+    let index_before = leader.status().last_log_index;
     let mut writers = JoinSet::new();
     for writer in 0..concurrency {
         let leader = leader.clone();
@@ -52,7 +52,7 @@ async fn assert_catches_up(transactions: u64, concurrency: u64) {
     wait_until("the entries that the node needs are purged", || {
         let status = leader.status();
         status.snapshot_index > 0
-            && status.last_log_index.saturating_sub(leader.metrics().log_entries) > last_before
+            && status.last_log_index.saturating_sub(leader.metrics().log_entries) > index_before
     })
     .await;
 

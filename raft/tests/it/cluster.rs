@@ -123,7 +123,7 @@ async fn bootstrap_rejects_invalid_membership() {
 }
 
 #[tokio::test]
-async fn node_with_the_certificate_of_another_node_is_not_accepted() {
+async fn node_using_another_nodes_certificate_is_rejected() {
     let mut nodes = TestCluster::new(|config| config.commit_timeout = Duration::from_secs(2));
     nodes.start(1).await;
     let mut config = nodes.config(2);
@@ -140,7 +140,7 @@ async fn node_with_the_certificate_of_another_node_is_not_accepted() {
 }
 
 #[tokio::test]
-async fn node_of_another_cluster_is_not_accepted() {
+async fn node_from_another_cluster_is_rejected() {
     let mut nodes = TestCluster::new(|config| config.commit_timeout = Duration::from_secs(2));
     nodes.start(1).await;
     let other = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
@@ -187,22 +187,22 @@ async fn node_is_added_promoted_and_removed() {
     assert_committed(nodes.get(1).commit(set("t", 1)).await);
     let leader_id = nodes.leader().await;
     let leader = nodes.get(leader_id);
-    let joined = nodes.start(4).await;
+    let new_node = nodes.start(4).await;
     leader.add_learner(4, nodes.member(4)).await.unwrap();
     leader.add_learner(4, nodes.member(4)).await.unwrap();
     let result = leader.add_learner(5, nodes.member(4)).await;
     assert!(matches!(result, Err(ClusterError::SameAddress(4, 5))));
     wait_until("the learner is in sync", || {
-        leader.lag(4) == Some(0) && joined.status().role == Role::Learner
+        leader.lag(4) == Some(0) && new_node.status().role == Role::Learner
     })
     .await;
-    assert_eq!(counter(&*joined.barrier().await.unwrap(), "t"), 1);
-    assert_committed(joined.commit(set("t", 2)).await);
+    assert_eq!(counter(&*new_node.barrier().await.unwrap(), "t"), 1);
+    assert_committed(new_node.commit(set("t", 2)).await);
     leader.promote(4).await.unwrap();
-    wait_until("node 4 is a voter", || joined.status().voters == [1, 2, 3, 4] && !joined.status().joint)
+    wait_until("node 4 is a voter", || new_node.status().voters == [1, 2, 3, 4] && !new_node.status().joint)
         .await;
     assert!(matches!(leader.remove(leader_id).await, Err(ClusterError::IsLeader(id)) if id == leader_id));
-    let rejection = joined.remove(1).await;
+    let rejection = new_node.remove(1).await;
     assert!(matches!(rejection, Err(ClusterError::NotLeader { leader: Some(id) }) if id == leader_id));
     leader.remove(4).await.unwrap();
     wait_until("the node is removed", || leader.status().members.into_keys().eq([1, 2, 3])).await;

@@ -60,9 +60,9 @@ async fn deposed_leader_sends_nothing_to_follower_in_old_term() {
     let restarted = nodes.start(roles.offline).await;
     wait_until("the follower sees a higher term", || {
         let value = counter(&*restarted.view(), "t");
-        let is_later = restarted.status().term > term;
-        assert!(is_later || value <= 1, "the follower received entries in the old term");
-        is_later
+        let term_advanced = restarted.status().term > term;
+        assert!(term_advanced || value <= 1, "the follower received entries in the old term");
+        term_advanced
     })
     .await;
     assert_eq!(counter(&*nodes.converged_state().await, "t"), 10);

@@ -26,7 +26,7 @@ use crate::support::{
 };
 
 /// ID of the records section in a snapshot file.
-const RECORDS: u8 = 2;
+const RECORDS_SECTION: u8 = 2;
 
 /// Captures the process's log output. Only one test uses it.
 #[derive(Clone)]
@@ -76,7 +76,7 @@ fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
     let mut altered = 0;
     while let Some((section, bytes)) = reader.next_record().unwrap() {
         let mut bytes = bytes.to_vec();
-        if section == RECORDS {
+        if section == RECORDS_SECTION {
             let (key, revision, created, record): (Key, Revision, u64, Record) =
                 codec::decode_plain(&bytes).unwrap();
             if key == usage_key(name) {

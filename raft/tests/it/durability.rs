@@ -137,7 +137,7 @@ fn request(wal: &Wal, operation: Operation, done: Completion) {
     }
 }
 
-/// Not a real test: this is the child process that [`nothing_acknowledged_is_lost_by_kill_9`] kills.
+/// Not a real test: this is the child process that [`acknowledged_writes_survive_sigkill`] kills.
 #[test]
 fn child_that_is_killed() {
     let (Ok(dir), Ok(seed)) = (std::env::var(CHILD_DIR), std::env::var(CHILD_SEED)) else {
@@ -216,7 +216,7 @@ fn run_kill_round(dir: &Path, model: &mut Model, seed: u64) -> u64 {
 }
 
 #[test]
-fn nothing_acknowledged_is_lost_by_kill_9() {
+fn acknowledged_writes_survive_sigkill() {
     let rounds = std::env::var(ROUNDS).map_or(20, |rounds| rounds.parse().unwrap());
     let dir = tempfile::tempdir().unwrap();
     let mut model = Model::default();

@@ -31,12 +31,12 @@ async fn leadership_transfer_loses_no_commits() {
     let first = nodes.leader().await;
     let target = nodes.any_follower().await;
     let writer = nodes.get(first);
-    let writing = tokio::spawn(async move {
+    let write_task = tokio::spawn(async move {
         commit_each(&writer, "t", 1..=200).await;
     });
     wait_until("the cluster is busy", || counter(&*nodes.get(first).view(), "t") > 10).await;
     nodes.transfer_leadership(target).await;
-    writing.await.unwrap();
+    write_task.await.unwrap();
     let state = nodes.converged_state().await;
     assert_eq!(counter(&*state, "t"), 200);
     assert_eq!(state.history().number, 200, "nothing was applied twice");
@@ -106,9 +106,11 @@ async fn isolated_node_does_not_increment_term() {
     let store = nodes.get(isolated);
     let term = store.status().term;
     wait_until("the node detects quorum loss", || !store.status().quorum).await;
-    let watched = store.clone();
-    assert_stays_true("the term is unchanged", PAST_ELECTION_TIMEOUT, move || watched.status().term == term)
-        .await;
+    let isolated_store = store.clone();
+    assert_stays_true("the term is unchanged", PAST_ELECTION_TIMEOUT, move || {
+        isolated_store.status().term == term
+    })
+    .await;
     assert_ne!(store.status().role, Role::Leader);
     assert!(!store.status().electing);
     assert!(matches!(store.barrier().await, Err(CommitError::Unavailable)));

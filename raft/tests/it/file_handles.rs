@@ -10,7 +10,7 @@ use tessera_raft::{
 
 use crate::support::TEST_TIMEOUT;
 
-const IN_CHILD: &str = "TESSERA_TEST_WITHOUT_FILE_HANDLES";
+const CHILD_ENV_VAR: &str = "TESSERA_TEST_WITHOUT_FILE_HANDLES";
 
 pub(crate) fn wait_durable(request: impl FnOnce(Completion)) {
     let (sender, receiver) = channel();
@@ -32,10 +32,12 @@ fn append(wal: &Wal, index: u64) {
 #[test]
 fn the_log_is_written_while_no_file_can_be_opened() {
     // Run in a child process, because the limit would also affect other tests.
-    if env::var_os(IN_CHILD).is_none() {
+    if env::var_os(CHILD_ENV_VAR).is_none() {
         let name = "file_handles::the_log_is_written_while_no_file_can_be_opened";
-        let child =
-            Command::new(env::current_exe().unwrap()).args(["--exact", name]).env(IN_CHILD, "1").output();
+        let child = Command::new(env::current_exe().unwrap())
+            .args(["--exact", name])
+            .env(CHILD_ENV_VAR, "1")
+            .output();
         let stdout = String::from_utf8(child.unwrap().stdout).unwrap();
         assert!(stdout.contains("ok. 1 passed"), "{stdout}");
         return;

@@ -53,10 +53,10 @@ async fn node_elected_during_its_removal_transfers_leadership() {
     nodes.kill(3).await;
     nodes.kill(4).await;
     let (leader, leaving) = (nodes.get(1), nodes.get(2));
-    let replacing = tokio::spawn(async move { leader.replace(2, 4).await });
+    let replace_task = tokio::spawn(async move { leader.replace(2, 4).await });
     wait_until("node 2 has the joint configuration", || leaving.status().joint).await;
     nodes.kill(1).await;
-    assert!(replacing.await.unwrap().is_err());
+    assert!(replace_task.await.unwrap().is_err());
 
     // Node 2 has the longest log, so it wins.
     let remaining = nodes.start(3).await;

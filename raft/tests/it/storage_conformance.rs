@@ -130,7 +130,7 @@ fn entry(index: u64, payload: EntryPayload<TypeConfig>) -> Entry<TypeConfig> {
     Entry { log_id: openraft::testing::log_id(1, 0, index), payload }
 }
 
-fn normal(index: u64, length: usize) -> Entry<TypeConfig> {
+fn normal_entry(index: u64, length: usize) -> Entry<TypeConfig> {
     let bytes = vec![u8::try_from(index).unwrap(); length];
     entry(index, EntryPayload::Normal(tessera_raft::type_config::Payload(bytes.into())))
 }
@@ -147,8 +147,8 @@ fn entries_vote_and_membership_survive_reopen() {
     let entries = [
         entry(0, EntryPayload::Membership(members)),
         entry(1, EntryPayload::Blank),
-        normal(2, 100),
-        normal(3, 0),
+        normal_entry(2, 100),
+        normal_entry(3, 0),
     ];
     let vote = Vote::new_committed(4, 2);
     with_log(&dir, async |log| {
@@ -186,7 +186,7 @@ fn replication_read_is_size_limited_and_non_empty_on_leader() {
     let entries: Vec<_> = [100_000, 100_000, 100_000, 3_000_000, 10]
         .iter()
         .zip(0..)
-        .map(|(len, index)| normal(index, *len))
+        .map(|(len, index)| normal_entry(index, *len))
         .collect();
     with_log(&dir, async |log| {
         log.blocking_append(entries).await.unwrap();
@@ -199,6 +199,6 @@ fn replication_read_is_size_limited_and_non_empty_on_leader() {
         assert!(log.limited_get_log_entries(5, 6).await.is_err(), "missing entries are an error on a leader");
         log.save_vote(&Vote::new(5, 2)).await.unwrap();
         assert_eq!(log.limited_get_log_entries(5, 6).await.unwrap(), [], "no error on a deposed leader");
-        assert!(log.blocking_append([normal(7, 1)]).await.is_err(), "a gap must be rejected");
+        assert!(log.blocking_append([normal_entry(7, 1)]).await.is_err(), "a gap must be rejected");
     });
 }

@@ -382,17 +382,19 @@ impl FrozenRuntime {
     pub(crate) async fn freeze(store: &Store) -> Self {
         let threads = store.raft_runtime().metrics().num_workers();
         let gate = Arc::new((Mutex::new(false), Condvar::new()));
-        let held = Arc::new(std::sync::atomic::AtomicUsize::new(0));
+        let blocked = Arc::new(std::sync::atomic::AtomicUsize::new(0));
         for _ in 0..threads {
-            let (gate, held) = (gate.clone(), held.clone());
+            let (gate, blocked) = (gate.clone(), blocked.clone());
             store.raft_runtime().spawn(async move {
-                held.fetch_add(1, std::sync::atomic::Ordering::SeqCst);
+                blocked.fetch_add(1, std::sync::atomic::Ordering::SeqCst);
                 let (open, opened) = &*gate;
                 drop(opened.wait_while(open.lock().unwrap(), |open| !*open).unwrap());
             });
         }
-        wait_until("all threads are blocked", || held.load(std::sync::atomic::Ordering::SeqCst) == threads)
-            .await;
+        wait_until("all threads are blocked", || {
+            blocked.load(std::sync::atomic::Ordering::SeqCst) == threads
+        })
+        .await;
         Self(gate)
     }
 

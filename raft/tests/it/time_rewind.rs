@@ -48,7 +48,7 @@ async fn future_state_time_is_rewound_after_upgrade() {
     drop(store);
     nodes.kill(1).await;
 
-    let upgraded = now();
+    let upgraded_at = now();
     let mut config = nodes.config(1);
     config.format_level = FORMAT_LEVEL;
     let store = nodes.start_with(1, config).await;
@@ -56,7 +56,7 @@ async fn future_state_time_is_rewound_after_upgrade() {
     assert_committed(store.commit(raise_level(&store.view(), FORMAT_LEVEL)).await);
     wait_until("the state's time is rewound", || store.time_ahead_ms() == 0).await;
     let time = StateRead::time(&*store.view()).0;
-    assert!((upgraded - 60_000..now() + 60_000).contains(&time), "{time}");
+    assert!((upgraded_at - 60_000..now() + 60_000).contains(&time), "{time}");
     wait_until("time has passed", || store.now().0 > time).await;
     assert_committed(store.commit(set("a", 3)).await);
     assert!(StateRead::time(&*store.view()).0 > time, "time must advance after the rewind");

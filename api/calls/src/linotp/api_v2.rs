@@ -99,7 +99,7 @@ const PAGING: &[Param] = &[
 const ATTRIBUTE_FILTER_DOC: &str = "filter on the user attribute of the same name; `*` is a wildcard";
 
 /// Builds search terms from all non-empty parameters not in `reserved`, mapping API field names to resolver attributes.
-fn terms(params: &Params, reserved: &[&str]) -> Vec<SearchTerm> {
+fn search_terms(params: &Params, reserved: &[&str]) -> Vec<SearchTerm> {
     let fields = params.iter().filter(|(name, text)| !reserved.contains(name) && !text.is_empty());
     let field = |name: &str| match name {
         "userId" => "userid".to_owned(),

@@ -23,6 +23,6 @@ fn map_failure(method: &str, failure: Failure) -> Failure {
 }
 
 /// Disables caching, because the reply contains credentials.
-fn uncached(reply: Reply) -> Reply {
+fn disable_caching(reply: Reply) -> Reply {
     reply.header(CACHE_CONTROL, HeaderValue::from_static("no-store"))
 }

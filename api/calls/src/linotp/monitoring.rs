@@ -59,10 +59,10 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
     let status = call.params.text("status").unwrap_or_default().to_owned();
     let mut names: Vec<(String, Option<TokenStatus>)> = Vec::new();
     for name in ["total", "total users"].into_iter().chain(status.split(',').map(str::trim)) {
-        let counted = TokenStatus::parse(name);
-        let is_known = counted.is_some() || TokenStatus::is_contradiction(name);
+        let parsed = TokenStatus::parse(name);
+        let is_known = parsed.is_some() || TokenStatus::is_contradictory(name);
         if is_known && names.iter().all(|(known, _)| known != name) {
-            names.push((name.to_owned(), counted));
+            names.push((name.to_owned(), parsed));
         }
     }
     let found = call.run(CountTokens { realms: realms(&call), status }).await?;
@@ -76,7 +76,7 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Config")]
-struct Config {
+struct ConfigCounts {
     /// Whether this node's configuration is up to date. The node catches up before replying.
     sync: bool,
     synctime: String,
@@ -92,12 +92,12 @@ struct Config {
     netto: usize,
 }
 
-pub(crate) const CONFIG: Doc = Doc::new("Counts configuration entries.", &[value::<Config>()]);
+pub(crate) const CONFIG: Doc = Doc::new("Counts configuration entries.", &[value::<ConfigCounts>()]);
 
 pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
     let found = call.run(CountConfig).await?;
     let now = timestamp(found.now);
-    Ok(reply::value(Config {
+    Ok(reply::value(ConfigCounts {
         sync: true,
         synctime: now.clone(),
         now,
@@ -147,8 +147,8 @@ pub(crate) async fn license(call: Call) -> Result<Reply, Failure> {
                 Volume::Tokens(limit) => ("token", limit),
                 Volume::Users(limit) => ("user", limit),
             };
-            let numbers = [("num", limit), ("active", used), ("left", limit.saturating_sub(used))];
-            numbers.map(|(name, number)| (format!("{unit}-{name}"), number.into())).into()
+            let counts = [("num", limit), ("active", used), ("left", limit.saturating_sub(used))];
+            counts.map(|(name, number)| (format!("{unit}-{name}"), number.into())).into()
         }
     };
     Ok(reply::value(Members(members)))
@@ -161,15 +161,15 @@ struct Users {
     realms: Members<BTreeMap<String, u64>>,
 }
 
-fn by_realm(numbers: UserCounts) -> Members<BTreeMap<String, u64>> {
-    Members(numbers.into_iter().map(|(realm, resolvers)| (realm.to_string(), resolvers)).collect())
+fn by_realm(counts: UserCounts) -> Members<BTreeMap<String, u64>> {
+    Members(counts.into_iter().map(|(realm, resolvers)| (realm.to_string(), resolvers)).collect())
 }
 
 pub(crate) const USERINFO: Doc = Doc::new("Counts users per resolver.", &[value::<Users>()]).takes(&[REALMS]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
-    let numbers = call.run(CountUsers { realms: realms(&call) }).await?;
-    Ok(reply::value(Users { realms: by_realm(numbers) }))
+    let counts = call.run(CountUsers { realms: realms(&call) }).await?;
+    Ok(reply::value(Users { realms: by_realm(counts) }))
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -40,12 +40,12 @@ fn requested_statuses(params: &Params, default: &str) -> Result<BTreeSet<TokenSt
 /// Token counts by realm and state.
 type TokenCounts = BTreeMap<(Box<str>, Box<str>), u64>;
 
-fn count_for(numbers: &TokenCounts, realm: &RealmName, status: TokenStatus) -> Option<u64> {
-    numbers.get(&(realm.as_str().into(), status.name().into())).copied()
+fn count_for(counts: &TokenCounts, realm: &RealmName, status: TokenStatus) -> Option<u64> {
+    counts.get(&(realm.as_str().into(), status.name().into())).copied()
 }
 
-fn keep_highest(numbers: &mut TokenCounts, report: ReportRowV1) {
-    let highest = numbers.entry((report.realm, report.status)).or_default();
+fn update_peak(counts: &mut TokenCounts, report: ReportRowV1) {
+    let highest = counts.entry((report.realm, report.status)).or_default();
     *highest = report.count.max(*highest);
 }
 
@@ -58,7 +58,7 @@ pub(crate) async fn maximum(call: Call) -> Result<Reply, Failure> {
     let statuses = requested_statuses(&call.params, "total")?;
     let (realms, reports) = visible_reports(&call, &MAXIMUM, &statuses).await?;
     let mut maxima = TokenCounts::new();
-    reports.for_each(|_, report| keep_highest(&mut maxima, report)).await?;
+    reports.for_each(|_, report| update_peak(&mut maxima, report)).await?;
     let highest = |realm: &RealmName, status: TokenStatus| {
         count_for(&maxima, realm, status).map_or(-1, |maxima| i64::try_from(maxima).unwrap_or(i64::MAX))
     };
@@ -71,7 +71,7 @@ pub(crate) async fn maximum(call: Call) -> Result<Reply, Failure> {
 #[derive(Serialize, JsonSchema)]
 struct Period {
     realms: Vec<RealmPeriod>,
-    period: Span,
+    period: DateRange,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -83,7 +83,7 @@ struct RealmPeriod {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Span")]
-struct Span {
+struct DateRange {
     from: String,
     to: String,
 }
@@ -107,7 +107,7 @@ pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
         if report.at < from {
             before.insert((report.realm, report.status), report.count);
         } else if report.at < to {
-            keep_highest(&mut within, report);
+            update_peak(&mut within, report);
         }
     };
     reports.for_each(accumulate).await?;
@@ -120,8 +120,8 @@ pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
             statuses.iter().map(|status| (status.name().to_owned(), peak(realm, *status))).collect(),
         ),
     };
-    let iso = |at: UnixMillis| timestamp(at).chars().take(19).collect();
-    let period = Span { from: iso(from), to: iso(to) };
+    let to_iso = |at: UnixMillis| timestamp(at).chars().take(19).collect();
+    let period = DateRange { from: to_iso(from), to: to_iso(to) };
     Ok(reply::value(Period { realms: realms.iter().map(row).collect(), period }))
 }
 

@@ -96,9 +96,9 @@ fn logins(table: RouteTable) -> RouteTable {
         Any "/validate/reject_transaction", Open => phone::{reject, REJECT};
         Any "/ttype/push", Open => ttype::{push, PUSH};
         Any "/validate/initialize", Open => passkey::{initialize, INITIALIZE};
-        Get "/.well-known/webauthn", Open => passkey::{related, RELATED_ORIGINS};
+        Get "/.well-known/webauthn", Open => passkey::{related_origins, RELATED_ORIGINS};
         Get "/u2f/valid_facets", Open => facets::{facets, FACETS};
-        Get "/u2f/valid_facets/{realm}", Open => facets::{facets_of_realm, FACETS_OF_REALM};
+        Get "/u2f/valid_facets/{realm}", Open => facets::{realm_facets, REALM_FACETS};
         Any "/validate/ok", Open => ok_and_fail::{ok, OK};
         Any "/validate/fail", Open => ok_and_fail::{fail, FAIL};
     }

@@ -39,13 +39,13 @@ pub(crate) const PUSH: Doc = Doc::new(
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Paired")]
-struct Paired {
+struct PairingDetail {
     public_key: String,
 }
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Code")]
-struct Code {
+struct CodeDetail {
     display_code: String,
     message: &'static str,
 }
@@ -58,13 +58,13 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
     if credential.is_none() && has("timestamp") && !has("new_fb_token") {
         let poll =
             Poll { serial: param("serial"), timestamp: param("timestamp"), signature: param("signature") };
-        let open: Vec<BTreeMap<&str, String>> = call.run(poll).await.map_err(bad_request)?;
-        return Ok(reply::value(open));
+        let pending: Vec<BTreeMap<&str, String>> = call.run(poll).await.map_err(bad_request)?;
+        return Ok(reply::value(pending));
     }
     if let Some(credential) = credential {
         let request = EnrollPhone { serial: param("serial"), credential, public_key: param("pubkey") };
         let public_key = call.run(request).await.map_err(bad_request)?;
-        return Ok(reply::success(true, 1, Some(Paired { public_key })));
+        return Ok(reply::success(true, 1, Some(PairingDetail { public_key })));
     }
     if has("new_fb_token") {
         let request = UpdatePushAddress {
@@ -80,7 +80,7 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
         // iPhones first send an empty request to obtain network permission.
         return Err(bad_request(Failure::Refused { refusal: Refusal::MissingParameter("nonce"), id: 0 }));
     }
-    let decided = call
+    let push_result = call
         .run(PrivacyideaPushResponse {
             serial: param("serial"),
             nonce: param("nonce"),
@@ -91,13 +91,13 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
         })
         .await
         .map_err(bad_request)?;
-    let outcome = if decided.is_accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
-    let reply = match decided.code {
+    let outcome = if push_result.is_accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+    let reply = match push_result.code {
         Some(display_code) => {
             let message = "Enter this code on the login screen";
-            reply::success(decided.is_accepted, 1, Some(Code { display_code, message }))
+            reply::success(push_result.is_accepted, 1, Some(CodeDetail { display_code, message }))
         }
-        None => reply::success(decided.is_accepted, 1, NO_DETAIL),
+        None => reply::success(push_result.is_accepted, 1, NO_DETAIL),
     };
     Ok(reply.outcome(outcome))
 }

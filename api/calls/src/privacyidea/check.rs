@@ -122,10 +122,7 @@ pub(super) fn base_check(call: &Call) -> Check {
 fn read_credential(call: &mut Call) -> Credential {
     let transaction_id = call.params.transaction().map(str::to_owned);
     // Challenges from `initialize` are not stored. They can be recognised by their non-numeric transaction ID.
-    let is_stored = transaction_id
-        .iter()
-        .flat_map(|id| id.chars())
-        .all(|letter| letter.is_ascii_digit() || letter == '.');
+    let is_stored = transaction_id.iter().flat_map(|id| id.chars()).all(|c| c.is_ascii_digit() || c == '.');
     match read_assertion(&call.params) {
         Some(answer) if !is_stored => {
             let Check { user, serial, .. } = base_check(call);

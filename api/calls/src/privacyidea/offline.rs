@@ -65,9 +65,9 @@ pub(super) async fn items(
             json!({ "pubKey": public, "credentialId": field("credential_id"), "rpId": field("rp_id") })
         }
         None => {
-            let hashing =
+            let hash_codes =
                 move || codes.iter().map(|(counter, code)| (counter.to_string(), hash(code))).collect();
-            tokio::task::spawn_blocking(hashing).await.map_err(|_| RunError::OutcomeUnknown)?
+            tokio::task::spawn_blocking(hash_codes).await.map_err(|_| RunError::OutcomeUnknown)?
         }
     };
     merge(&mut item, json!({ "refilltoken": refill_token.expose(), "response": response }));

@@ -37,18 +37,18 @@ pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's se
 pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
     let mut call = normalize(call, "admin/login");
     let password = call.params.take_secret("password").unwrap_or_default();
-    let admitted =
-        match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await? {
-            Ok(admitted) => admitted,
-            Err(why) => return Ok(error(&call, 4031, why.message).status(StatusCode::UNAUTHORIZED)),
-        };
+    let admin = match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await?
+    {
+        Ok(admin) => admin,
+        Err(why) => return Ok(error(&call, 4031, why.message).status(StatusCode::UNAUTHORIZED)),
+    };
     let node = &call.shared.node;
     let Ok(token) =
-        ScopedToken::PRIVACYIDEA.issue(&*node.store().view(), &node.keyring(), &admitted, node.store().now())
+        ScopedToken::PRIVACYIDEA.issue(&*node.store().view(), &node.keyring(), &admin, node.store().now())
     else {
         return Ok(Reply::unavailable());
     };
-    let account = &admitted.administrator;
+    let account = &admin.administrator;
     let value = json!({ "token": token, "role": "admin", "username": account.login, "realm": account.realm, "auth": true });
     Ok(success(&call, &value, &json!({})))
 }
@@ -126,10 +126,10 @@ pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
         ..Init::default()
     };
     let enrolled = call.run(request).await?;
-    let code = |description: &str, text: &str| json!({ "description": description, "value": text, "img": png_uri(text).unwrap_or_default() });
+    let qr_json = |description: &str, text: &str| json!({ "description": description, "value": text, "img": png_uri(text).unwrap_or_default() });
     let mut detail = json!({ "serial": enrolled.serial, "rollout_state": "" });
     if let Some(url) = qr_url(&enrolled).map(|url| url.expose()) {
-        let app_qr = code("URL for an authenticator app", url);
+        let app_qr = qr_json("URL for an authenticator app", url);
         merge(&mut detail, json!({ "googleurl": app_qr, "oathurl": app_qr }));
         if let Some((seed, base32)) = enrolled
             .seed_text
@@ -137,7 +137,7 @@ pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
             .zip(url.split(['?', '&']).find_map(|pair| pair.strip_prefix("secret=")))
         {
             let mut key =
-                code("OTP seed", &format!("seed://{}", seed.expose().trim_start_matches("seed://")));
+                qr_json("OTP seed", &format!("seed://{}", seed.expose().trim_start_matches("seed://")));
             merge(&mut key, json!({ "value_b32": base32 }));
             merge(&mut detail, json!({ "otpkey": key }));
         }

@@ -30,7 +30,7 @@ struct Checkpoint {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "States")]
-struct States {
+struct StateDigests {
     node: u64,
     /// Index of the last entry applied.
     applied: u64,
@@ -39,7 +39,8 @@ struct States {
     diverged_from: Vec<u64>,
 }
 
-pub(crate) const STATES: Doc = Doc::new("Shows the digests of this node's state.", &[value::<States>()]);
+pub(crate) const STATES: Doc =
+    Doc::new("Shows the digests of this node's state.", &[value::<StateDigests>()]);
 
 /// Returns the digests of this node's state at its latest checkpoints. Works without quorum.
 pub(crate) async fn states(call: Call) -> Result<Reply, Failure> {
@@ -49,7 +50,7 @@ pub(crate) async fn states(call: Call) -> Result<Reply, Failure> {
         index: checkpoint.index,
         digest: HEXLOWER.encode(&checkpoint.digest),
     });
-    Ok(reply::value(States {
+    Ok(reply::value(StateDigests {
         node: status.node_id,
         applied: status.applied_index,
         checkpoints: checkpoints.collect(),
@@ -110,7 +111,7 @@ struct ChainPosition {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Fault")]
-struct Fault {
+struct ChainFault {
     row: u64,
     text: String,
 }
@@ -128,7 +129,7 @@ struct History {
     signatures: u64,
     /// The last row covered by a signature; 0 if there is none.
     signed: u64,
-    fault: Option<Fault>,
+    fault: Option<ChainFault>,
     /// Whether verification is finished. If not, call again from the row after `verified`.
     complete: bool,
 }
@@ -160,8 +161,8 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let audit =
         call.shared.node.verify_audit(from, BATCH_ROWS).await.map_err(|error| read_failure(&error))?;
     let check = audit.chain;
-    let broken = check.error.map(|cause| Fault { row: cause.row(), text: cause.to_string() });
-    let signature_error = audit.error.map(|cause| Fault { row: cause.row(), text: cause.to_string() });
+    let broken = check.error.map(|cause| ChainFault { row: cause.row(), text: cause.to_string() });
+    let signature_error = audit.error.map(|cause| ChainFault { row: cause.row(), text: cause.to_string() });
     let complete = check.is_complete() || signature_error.is_some();
     Ok(reply::value(History {
         node,

@@ -34,7 +34,7 @@ pub(crate) const DOCTOR: Doc =
 
 pub(crate) async fn doctor(call: Call) -> Result<Reply, Failure> {
     let findings = call.shared.extension::<DoctorCache>().check(&call).await?;
-    let listed = findings.iter().map(|finding| DoctorFinding {
+    let entries = findings.iter().map(|finding| DoctorFinding {
         code: finding.code(),
         severity: match finding.severity() {
             Severity::Serious => "serious",
@@ -42,5 +42,5 @@ pub(crate) async fn doctor(call: Call) -> Result<Reply, Failure> {
         },
         description: describe(finding, Language::English),
     });
-    Ok(reply::value(DoctorReport { ok: count_serious(&findings) == 0, findings: listed.collect() }))
+    Ok(reply::value(DoctorReport { ok: count_serious(&findings) == 0, findings: entries.collect() }))
 }

@@ -68,9 +68,9 @@ pub struct Claims {
 #[error("invalid session token")]
 pub struct InvalidToken;
 
-fn mac(key: &[u8], signed: &str) -> Result<Hmac<Sha256>, InvalidToken> {
+fn mac(key: &[u8], message: &str) -> Result<Hmac<Sha256>, InvalidToken> {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).map_err(|_| InvalidToken)?;
-    mac.update(signed.as_bytes());
+    mac.update(message.as_bytes());
     Ok(mac)
 }
 
@@ -139,7 +139,7 @@ mod tests {
 
     /// Generated with Python's `hmac`, `hashlib` and `base64`:
     /// `h = b64(b'{"alg":"HS256","typ":"JWT"}'); p = b64(claims); h.p.b64(hmac.new(key, h.p, sha256).digest())`.
-    const VECTOR: &str = include_str!("../../../tests/data/session.jwt");
+    const TEST_VECTOR: &str = include_str!("../../../tests/data/session.jwt");
 
     fn claims() -> Claims {
         Claims {
@@ -165,24 +165,24 @@ mod tests {
 
     #[test]
     fn tokens_match_an_independent_implementation() {
-        assert_eq!(sign(&claims(), KEY).unwrap(), VECTOR.trim());
-        assert_eq!(verify(VECTOR.trim(), KEY, 1_795_293_181), Ok(claims()));
+        assert_eq!(sign(&claims(), KEY).unwrap(), TEST_VECTOR.trim());
+        assert_eq!(verify(TEST_VECTOR.trim(), KEY, 1_795_293_181), Ok(claims()));
     }
 
     #[test]
     fn validity_period_is_enforced() {
-        let token = VECTOR.trim();
+        let token = TEST_VECTOR.trim();
         assert!(verify(token, KEY, 1_795_294_979).is_ok());
         assert_eq!(verify(token, KEY, 1_795_294_980), Err(InvalidToken));
         assert!(verify(token, KEY, 1_795_293_175).is_ok());
         assert_eq!(verify(token, KEY, 1_795_293_174), Err(InvalidToken));
-        let endless = sign(&Claims { exp: None, ..claims() }, KEY).unwrap();
-        assert!(verify(&endless, KEY, u64::MAX).is_ok());
+        let non_expiring = sign(&Claims { exp: None, ..claims() }, KEY).unwrap();
+        assert!(verify(&non_expiring, KEY, u64::MAX).is_ok());
     }
 
     #[test]
     fn tampered_tokens_are_rejected() {
-        let token = VECTOR.trim();
+        let token = TEST_VECTOR.trim();
         let now = 1_795_293_181;
         assert_eq!(verify(token, b"another key", now), Err(InvalidToken));
         for at in 0..token.len() {
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn other_algorithms_and_kinds_are_refused() {
-        let payload = VECTOR.trim().split('.').nth(1).unwrap();
+        let payload = TEST_VECTOR.trim().split('.').nth(1).unwrap();
         // {"alg":"none","typ":"JWT"} without a signature (RFC 7519 section 6.1).
         let unsigned = format!("eyJhbGciOiJub25lIiwidHlwIjoiSldUIn0.{payload}.");
         assert_eq!(verify(&unsigned, KEY, 1_795_293_181), Err(InvalidToken));

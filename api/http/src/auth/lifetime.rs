@@ -47,8 +47,8 @@ impl Claims {
     pub fn latest_expiry(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
         match self.exp {
             Some(end) if lifetime.expires > 0 => {
-                let longest = lifetime.expires.max(MIN_REVOCATION_SECONDS);
-                UnixMillis::from_seconds(end.max(now.seconds().saturating_add(longest)))
+                let max_seconds = lifetime.expires.max(MIN_REVOCATION_SECONDS);
+                UnixMillis::from_seconds(end.max(now.seconds().saturating_add(max_seconds)))
             }
             // A session that never expires must stay revoked forever.
             _ => UnixMillis(u64::MAX),

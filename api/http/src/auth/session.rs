@@ -110,12 +110,8 @@ fn new_identity(
 }
 
 /// Returns the value of [`Subject::user_id`].
-fn user_id_claim(admitted: &AuthenticatedAdmin) -> String {
-    if is_local_admins(&admitted.administrator.resolver) {
-        String::new()
-    } else {
-        admitted.user_id.to_string()
-    }
+fn user_id_claim(admin: &AuthenticatedAdmin) -> String {
+    if is_local_admins(&admin.administrator.resolver) { String::new() } else { admin.user_id.to_string() }
 }
 
 /// A stateless authentication token that is valid for one purpose only.

@@ -28,8 +28,8 @@ impl Call {
         name: &str,
         action: E,
     ) -> Result<E::Reply, Failure> {
-        let presented = self.user_session().ok_or(Refusal::NoSession)?;
-        self.run_as(&format!("userservice/{name}"), InSession(presented, action)).await
+        let credential = self.user_session().ok_or(Refusal::NoSession)?;
+        self.run_as(&format!("userservice/{name}"), InSession(credential, action)).await
     }
 
     /// Attaches a newly created session to this call.

@@ -94,11 +94,11 @@ impl Load {
 
     /// Returns an upper bound for a latency percentile, or `max_latency` if the percentile lies beyond the last bucket.
     /// Returns `None` if there were no logins.
-    pub fn percentile(&self, percent: u64, longest: Duration) -> Option<Duration> {
-        let Reading { buckets: within, total: all } = self.reading;
-        let enough = |count: u64| count.saturating_mul(100) >= all.saturating_mul(percent);
-        let bound = within.iter().zip(BUCKETS).find(|(count, _)| enough(**count));
-        (all > 0).then(|| bound.map_or(longest, |(_, seconds)| Duration::from_secs_f64(seconds)))
+    pub fn percentile(&self, percent: u64, max_latency: Duration) -> Option<Duration> {
+        let Reading { buckets, total } = self.reading;
+        let reaches_rank = |count: u64| count.saturating_mul(100) >= total.saturating_mul(percent);
+        let bound = buckets.iter().zip(BUCKETS).find(|(count, _)| reaches_rank(**count));
+        (total > 0).then(|| bound.map_or(max_latency, |(_, seconds)| Duration::from_secs_f64(seconds)))
     }
 }
 
@@ -134,7 +134,8 @@ mod tests {
                 .record(start + Duration::from_secs(seconds), reading(all))
                 .map(|(_, reading)| reading.total)
         };
-        let seen = [(0, 1), (5, 2), (20, 3), (25, 4), (40, 5)].map(|(seconds, all)| before(seconds, all));
-        assert_eq!(seen, [None, None, Some(1), Some(1), Some(3)]);
+        let baselines =
+            [(0, 1), (5, 2), (20, 3), (25, 4), (40, 5)].map(|(seconds, all)| before(seconds, all));
+        assert_eq!(baselines, [None, None, Some(1), Some(1), Some(3)]);
     }
 }

@@ -107,7 +107,7 @@ impl ParamsBuilder {
     /// Decodes a form name or value, borrowing when there is nothing to unescape.
     fn form_text<'a>(&mut self, bytes: &'a [u8]) -> Cow<'a, str> {
         if bytes.iter().any(|byte| matches!(byte, b'+' | b'%')) {
-            return self.text(&form_decoded(bytes)).into();
+            return self.text(&form_decode(bytes)).into();
         }
         std::str::from_utf8(bytes).map_or_else(|_| self.text(bytes).into(), Cow::Borrowed)
     }
@@ -222,7 +222,7 @@ impl ParamsBuilder {
 }
 
 /// Decodes `+` and percent escapes in a form name or value.
-fn form_decoded(text: &[u8]) -> Zeroizing<Vec<u8>> {
+fn form_decode(text: &[u8]) -> Zeroizing<Vec<u8>> {
     let text: Zeroizing<Vec<u8>> =
         Zeroizing::new(text.iter().map(|byte| if *byte == b'+' { b' ' } else { *byte }).collect());
     // Preallocate, because reallocation would leave copies of a password in memory.
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn brackets_make_a_list() {
+    fn bracket_suffix_denotes_a_list() {
         let params = form("serial[]=A", "serial[]=B&serial%5B%5D=C&realm=r");
         assert_eq!(params.list("serial"), ["A", "B", "C"]);
         assert_eq!(params.list("realm"), ["r"]);
@@ -407,7 +407,7 @@ mod tests {
     #[test]
     fn decode_buffer_is_preallocated() {
         for text in ["secret+password".to_owned(), "%41".repeat(100), "a%fc".repeat(1000)] {
-            assert_eq!(form_decoded(text.as_bytes()).capacity(), text.len());
+            assert_eq!(form_decode(text.as_bytes()).capacity(), text.len());
         }
     }
 
@@ -452,8 +452,8 @@ mod tests {
 
     #[test]
     fn the_number_of_parameters_is_bounded() {
-        let many: String = (0..=MAX_PARAMETERS).map(|i| format!("p{i}=&")).collect();
-        assert_eq!(decode(Some(&many), BodyKind::None, b"").err(), Some(DecodeError::TooMany));
+        let long_query: String = (0..=MAX_PARAMETERS).map(|i| format!("p{i}=&")).collect();
+        assert_eq!(decode(Some(&long_query), BodyKind::None, b"").err(), Some(DecodeError::TooMany));
         let list: String = (0..=MAX_PARAMETERS).map(|_| "p[]=&").collect();
         assert_eq!(decode(Some(&list), BodyKind::None, b"").err(), Some(DecodeError::TooMany));
     }

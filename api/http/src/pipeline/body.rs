@@ -37,9 +37,9 @@ pub(super) async fn read(
         } else {
             RequestClass::Form
         };
-    let bytes_max = if class == RequestClass::File { shared.uploads.max_file_size() } else { BODY_BYTES_MAX };
+    let max_bytes = if class == RequestClass::File { shared.uploads.max_file_size() } else { BODY_BYTES_MAX };
     let mut reservation = shared.uploads.reserve();
-    let body = collect(body, &parts.headers, bytes_max, &mut reservation).await.inspect_err(|page| {
+    let body = collect(body, &parts.headers, max_bytes, &mut reservation).await.inspect_err(|page| {
         if page.status == StatusCode::PAYLOAD_TOO_LARGE {
             shared.metrics.record_limit_exceeded(Limit::Size);
         }
@@ -47,12 +47,12 @@ pub(super) async fn read(
     let kind =
         BodyKind::from_content_type(parts.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()));
     let params = offload_if_large(body.len(), || decode(parts.uri.query(), kind, &body.into_vec()));
-    Ok((path, params.map_err(error::malformed)?, reservation))
+    Ok((path, params.map_err(error::malformed_reply)?, reservation))
 }
 
 /// Returns the path parameters, or an error page if they are not UTF-8.
 async fn path_params(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(String, String)>, Reply> {
-    if !endpoint.has_pattern {
+    if !endpoint.has_path_params {
         return Ok(Vec::new());
     }
     match RawPathParams::from_request_parts(parts, &()).await {
@@ -68,14 +68,14 @@ async fn path_params(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(Stri
 async fn collect(
     mut body: Body,
     headers: &HeaderMap,
-    bytes_max: usize,
+    max_bytes: usize,
     reservation: &mut Reservation,
 ) -> Result<BodyBuffer, Reply> {
     let too_large = || {
-        let text = format!("The request is larger than {} MiB.", bytes_max / (1024 * 1024));
+        let text = format!("The request is larger than {} MiB.", max_bytes / (1024 * 1024));
         plain_page(StatusCode::PAYLOAD_TOO_LARGE, &text)
     };
-    if headers.contains_key(EXPECT) && body.size_hint().lower() > to_u64(bytes_max) {
+    if headers.contains_key(EXPECT) && body.size_hint().lower() > to_u64(max_bytes) {
         return Err(too_large());
     }
     let declared_len = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
@@ -88,7 +88,7 @@ async fn collect(
         };
         // Trailers carry nothing we need.
         let Ok(data) = frame.into_data() else { continue };
-        if discarded > 0 || buffer.len().saturating_add(data.len()) > bytes_max {
+        if discarded > 0 || buffer.len().saturating_add(data.len()) > max_bytes {
             discarded = discarded.saturating_add(data.len());
             if discarded > DISCARDED_BYTES_MAX {
                 return Err(rejection(is_busy));

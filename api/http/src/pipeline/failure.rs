@@ -67,9 +67,9 @@ impl FailureContext {
                         (caller, String::new(), UserParams::default())
                     }
                 };
-                let rejected = RejectedRequest { refusal: refusal.clone(), serial, user };
-                let audited = guarded::run(shared, &self.limit_state, rejected, &caller).await;
-                audited.map_err(|error| error::reply_for_run_error(&error)).map(|_| (refusal, 1, None))
+                let request = RejectedRequest { refusal: refusal.clone(), serial, user };
+                let audit_result = guarded::run(shared, &self.limit_state, request, &caller).await;
+                audit_result.map_err(|error| error::reply_for_run_error(&error)).map(|_| (refusal, 1, None))
             }
         }
     }

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::{LimitKey, MINUTE_MICROS, TRACKED_KEYS_MAX};
+use super::{LimitKey, MICROS_PER_MINUTE, TRACKED_KEYS_MAX};
 
 /// Refundable failures per user and key.
 #[derive(Debug, Default)]
@@ -23,35 +23,35 @@ type Accounts = BTreeMap<(LimitKey, LimitKey), Account>;
 struct Account {
     /// The user's failures that have not been refunded yet.
     failures: u32,
-    has_used_exception: bool,
-    ends_at: u64,
+    used_extra_refund: bool,
+    expires_at: u64,
 }
 
 impl Refunds {
     /// Records that a failed login for `owners` was charged to `key`.
-    pub(super) fn record_failure(&self, counted: LimitKey, owners: &[LimitKey], now: u64) {
-        if matches!(counted, LimitKey::User(_)) {
+    pub(super) fn record_failure(&self, key: LimitKey, owners: &[LimitKey], now: u64) {
+        if matches!(key, LimitKey::User(_)) {
             return;
         }
         for owner in owners {
             let mut accounts = self.lock();
-            let account = account(&mut accounts, (counted, *owner), now);
+            let account = account(&mut accounts, (key, *owner), now);
             account.failures = account.failures.saturating_add(1);
         }
     }
 
     /// Claims a refund on `key` for a login by `owner`. Returns false if none is due.
-    pub(super) fn claim(&self, counted: LimitKey, owner: LimitKey, now: u64) -> bool {
-        if matches!(counted, LimitKey::User(_)) {
-            return counted == owner;
+    pub(super) fn claim(&self, key: LimitKey, owner: LimitKey, now: u64) -> bool {
+        if matches!(key, LimitKey::User(_)) {
+            return key == owner;
         }
         let mut accounts = self.lock();
-        let account = account(&mut accounts, (counted, owner), now);
+        let account = account(&mut accounts, (key, owner), now);
         if let Some(left) = account.failures.checked_sub(1) {
             account.failures = left;
             return true;
         }
-        matches!(counted, LimitKey::Client(..)) && !std::mem::replace(&mut account.has_used_exception, true)
+        matches!(key, LimitKey::Client(..)) && !std::mem::replace(&mut account.used_extra_refund, true)
     }
 
     fn lock(&self) -> MutexGuard<'_, Accounts> {
@@ -63,9 +63,10 @@ fn account(accounts: &mut Accounts, key: (LimitKey, LimitKey), now: u64) -> &mut
     if accounts.len() >= TRACKED_KEYS_MAX {
         accounts.clear();
     }
-    let new = Account { failures: 0, has_used_exception: false, ends_at: now.saturating_add(MINUTE_MICROS) };
+    let new =
+        Account { failures: 0, used_extra_refund: false, expires_at: now.saturating_add(MICROS_PER_MINUTE) };
     let account = accounts.entry(key).or_insert(new);
-    if account.ends_at <= now {
+    if account.expires_at <= now {
         *account = new;
     }
     account

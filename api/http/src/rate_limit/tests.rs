@@ -11,9 +11,9 @@ fn new_limiter(client_refusals: u64, user_refusals: u64) -> FailureLimiter {
     FailureLimiter::new(Limits { client_refusals, user_refusals, ..Limits::default() })
 }
 
-fn keys_for(refusals: &FailureLimiter, client: &str, query: &str) -> Vec<LimitKey> {
-    refusals.request_keys(
-        &refusals.client_keys(client),
+fn keys_for(limiter: &FailureLimiter, client: &str, query: &str) -> Vec<LimitKey> {
+    limiter.request_keys(
+        &limiter.client_keys(client),
         "/validate/check",
         &params(query),
         &user(query),
@@ -82,19 +82,19 @@ fn irrelevant_parameters_do_not_change_the_key() {
 /// A limit of six per minute allows a burst of six, then one every ten seconds.
 #[test]
 fn failures_expire_one_at_a_time() {
-    let refusals = new_limiter(6, 0);
-    let all = keys_for(&refusals, "192.0.2.1", "user=alice");
+    let limiter = new_limiter(6, 0);
+    let all = keys_for(&limiter, "192.0.2.1", "user=alice");
     for count in 0..6 {
-        assert_eq!(refusals.retry_after_at(&all, 0), None, "{count}");
-        refusals.record_failure_at(&all, &[], 0);
+        assert_eq!(limiter.retry_after_at(&all, 0), None, "{count}");
+        limiter.record_failure_at(&all, &[], 0);
     }
-    assert_eq!(refusals.retry_after_at(&all, 0), Some((all[0], Duration::from_secs(10))));
-    assert_eq!(refusals.retry_after_at(&all, 10_000_000), None);
-    refusals.record_failure_at(&all, &[], 10_000_000);
-    assert!(refusals.retry_after_at(&all, 10_000_000).is_some());
-    assert_eq!(refusals.retry_after_at(&all, 100_000_000), None);
-    let other = keys_for(&refusals, "192.0.2.2", "user=alice");
-    assert_eq!(refusals.retry_after_at(&other, 0), None);
+    assert_eq!(limiter.retry_after_at(&all, 0), Some((all[0], Duration::from_secs(10))));
+    assert_eq!(limiter.retry_after_at(&all, 10_000_000), None);
+    limiter.record_failure_at(&all, &[], 10_000_000);
+    assert!(limiter.retry_after_at(&all, 10_000_000).is_some());
+    assert_eq!(limiter.retry_after_at(&all, 100_000_000), None);
+    let other = keys_for(&limiter, "192.0.2.2", "user=alice");
+    assert_eq!(limiter.retry_after_at(&other, 0), None);
 }
 
 fn owner(id: u32) -> LimitKey {
@@ -103,33 +103,33 @@ fn owner(id: u32) -> LimitKey {
 
 /// Counts how many of 1000 failures get through if each is followed by a success.
 fn count_allowed(
-    refusals: &FailureLimiter,
-    all: &[LimitKey],
-    refused: &[LimitKey],
-    succeeds: fn(u32) -> LimitKey,
+    limiter: &FailureLimiter,
+    keys: &[LimitKey],
+    failing_users: &[LimitKey],
+    successful_user: fn(u32) -> LimitKey,
 ) -> usize {
-    let is_decided = |round: &u32| {
-        let is_free = refusals.retry_after_at(all, 0).is_none();
-        if is_free {
-            refusals.record_failure_at(all, refused, 0);
-            refusals.refund_at(all, succeeds(*round), 0);
+    let try_login = |round: &u32| {
+        let is_allowed = limiter.retry_after_at(keys, 0).is_none();
+        if is_allowed {
+            limiter.record_failure_at(keys, failing_users, 0);
+            limiter.refund_at(keys, successful_user(*round), 0);
         }
-        is_free
+        is_allowed
     };
-    (0..1000).filter(is_decided).count()
+    (0..1000).filter(try_login).count()
 }
 
 #[test]
 fn success_refunds_the_same_users_failures() {
-    let refusals = new_limiter(6, 6);
-    let all = [keys_for(&refusals, "192.0.2.1", "user=alice"), vec![owner(1)]].concat();
-    assert_eq!(count_allowed(&refusals, &all, &[owner(1)], |_| owner(1)), 1000);
+    let limiter = new_limiter(6, 6);
+    let all = [keys_for(&limiter, "192.0.2.1", "user=alice"), vec![owner(1)]].concat();
+    assert_eq!(count_allowed(&limiter, &all, &[owner(1)], |_| owner(1)), 1000);
 }
 
 #[test]
 fn server_with_many_successful_users_is_not_throttled() {
-    let refusals = new_limiter(6, 0);
-    assert_eq!(count_allowed(&refusals, &refusals.client_keys("192.0.2.1"), &[], owner), 1000);
+    let limiter = new_limiter(6, 0);
+    assert_eq!(count_allowed(&limiter, &limiter.client_keys("192.0.2.1"), &[], owner), 1000);
 }
 
 #[test]
@@ -146,52 +146,53 @@ fn login_does_not_refund_other_users_failures() {
 
 #[test]
 fn user_limit_applies_across_addresses() {
-    let refusals = new_limiter(0, 1);
-    let first = keys_for(&refusals, "192.0.2.1", "user=alice&realm=corp");
-    let second = keys_for(&refusals, "198.51.100.1", "user=ALICE&realm=Corp");
-    refusals.record_failure_at(&first, &[], 0);
-    assert!(matches!(refusals.retry_after_at(&second, 0), Some((LimitKey::Name(_), _))));
-    assert_eq!(refusals.retry_after_at(&keys_for(&refusals, "192.0.2.1", "user=bob&realm=corp"), 0), None);
+    let limiter = new_limiter(0, 1);
+    let first = keys_for(&limiter, "192.0.2.1", "user=alice&realm=corp");
+    let second = keys_for(&limiter, "198.51.100.1", "user=ALICE&realm=Corp");
+    limiter.record_failure_at(&first, &[], 0);
+    assert!(matches!(limiter.retry_after_at(&second, 0), Some((LimitKey::Name(_), _))));
+    assert_eq!(limiter.retry_after_at(&keys_for(&limiter, "192.0.2.1", "user=bob&realm=corp"), 0), None);
 }
 
 #[test]
 fn alias_of_a_throttled_user_is_throttled() {
-    let refusals = new_limiter(0, 1);
+    let limiter = new_limiter(0, 1);
     let user_key = owner(1001);
-    refusals.record_failure_at(&[user_key], &[], 0);
-    let first = keys_for(&refusals, "192.0.2.1", "user=alice");
-    assert_eq!(refusals.retry_after_at(&first, 0), None);
-    refusals.record_alias(&first, user_key);
-    let again = keys_for(&refusals, "198.51.100.1", "user=Alice");
-    assert_eq!(refusals.retry_after_at(&again, 0), Some((user_key, Duration::from_secs(60))));
-    assert_eq!(refusals.retry_after_at(&again, MINUTE_MICROS), None);
-    assert_eq!(refusals.retry_after_at(&keys_for(&refusals, "192.0.2.1", "user=bob"), 0), None);
+    limiter.record_failure_at(&[user_key], &[], 0);
+    let first = keys_for(&limiter, "192.0.2.1", "user=alice");
+    assert_eq!(limiter.retry_after_at(&first, 0), None);
+    limiter.record_alias(&first, user_key);
+    let again = keys_for(&limiter, "198.51.100.1", "user=Alice");
+    assert_eq!(limiter.retry_after_at(&again, 0), Some((user_key, Duration::from_secs(60))));
+    assert_eq!(limiter.retry_after_at(&again, MICROS_PER_MINUTE), None);
+    assert_eq!(limiter.retry_after_at(&keys_for(&limiter, "192.0.2.1", "user=bob"), 0), None);
 }
 
 #[test]
 fn ipv6_networks_share_keys_and_trusted_clients_have_none() {
-    let refusals = new_limiter(6, 6);
-    let site = |client: &str| keys_for(&refusals, client, "");
+    let limiter = new_limiter(6, 6);
+    let site = |client: &str| keys_for(&limiter, client, "");
     assert_eq!(site("2001:db8:1:2::3"), site("2001:db8:1:2:ffff::4"));
-    let shared = |one: &str, other: &str| site(one).iter().filter(|user| site(other).contains(user)).count();
-    assert_eq!(shared("2001:db8:1:2::3", "2001:db8:1:3::3"), 2);
-    assert_eq!(shared("2001:db8:1:2::3", "2001:db8:1:200::3"), 1);
-    assert_eq!(shared("2001:db8:1:2::3", "2001:db8:2:2::3"), 0);
+    let shared_keys =
+        |one: &str, other: &str| site(one).iter().filter(|user| site(other).contains(user)).count();
+    assert_eq!(shared_keys("2001:db8:1:2::3", "2001:db8:1:3::3"), 2);
+    assert_eq!(shared_keys("2001:db8:1:2::3", "2001:db8:1:200::3"), 1);
+    assert_eq!(shared_keys("2001:db8:1:2::3", "2001:db8:2:2::3"), 0);
     assert_eq!(site("::ffff:192.0.2.1"), site("192.0.2.1"));
     for client in ["127.0.0.1", "127.1.2.3", "::1", "::ffff:127.0.0.1"] {
-        assert!(keys_for(&refusals, client, "user=alice").is_empty(), "{client}");
+        assert!(keys_for(&limiter, client, "user=alice").is_empty(), "{client}");
     }
 }
 
 /// The limit is six per minute for a /64, and four times that for a whole /56.
 #[test]
 fn rotating_ipv6_subnets_does_not_evade_the_limit() {
-    let refusals = new_limiter(6, 0);
+    let limiter = new_limiter(6, 0);
     let mut refused = 0;
     for network in 0..100 {
-        let all = keys_for(&refusals, &format!("2001:db8:1:{network:x}::1"), "");
-        if refusals.retry_after_at(&all, 0).is_none() {
-            refusals.record_failure_at(&all, &[], 0);
+        let all = keys_for(&limiter, &format!("2001:db8:1:{network:x}::1"), "");
+        if limiter.retry_after_at(&all, 0).is_none() {
+            limiter.record_failure_at(&all, &[], 0);
             refused += 1;
         }
     }
@@ -200,11 +201,11 @@ fn rotating_ipv6_subnets_does_not_evade_the_limit() {
 
 #[test]
 fn memory_is_bounded() {
-    let refusals = new_limiter(1, 0);
+    let limiter = new_limiter(1, 0);
     for number in 0..=u32::try_from(TRACKED_KEYS_MAX).unwrap() {
-        refusals.record_failure_at(&[LimitKey::Client(IpAddr::from(number.to_be_bytes()), 32)], &[], 0);
+        limiter.record_failure_at(&[LimitKey::Client(IpAddr::from(number.to_be_bytes()), 32)], &[], 0);
     }
-    assert_eq!(refusals.free_at.lock().unwrap().len(), TRACKED_KEYS_MAX);
+    assert_eq!(limiter.free_at.lock().unwrap().len(), TRACKED_KEYS_MAX);
 }
 
 #[test]
@@ -218,6 +219,6 @@ fn probes_do_not_count_as_successes() {
         ("/admin/show", false),
         ("/metrics", false),
     ] {
-        assert_eq!(allows_guessing(path), guarded, "{path}");
+        assert_eq!(is_brute_force_target(path), guarded, "{path}");
     }
 }

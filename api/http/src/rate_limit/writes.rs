@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{LimitKey, Limits, MINUTE_MICROS, TRACKED_KEYS_MAX, multiplier, too_many_requests};
+use super::{LimitKey, Limits, MICROS_PER_MINUTE, TRACKED_KEYS_MAX, multiplier, too_many_requests};
 use crate::reply::Reply;
 
 /// The minimum per-user allowance per minute, regardless of the failure limit. A login page polls about once a second.
@@ -49,14 +49,14 @@ impl WriteLimiter {
         let per_user =
             if user_refusals == 0 { 0 } else { user_refusals.saturating_mul(2).max(USER_WRITES_MIN) };
         client.iter().filter_map(move |network| {
-            let times = if let LimitKey::Client(_, prefix) = network { multiplier(*prefix) } else { 1 };
+            let factor = if let LimitKey::Client(_, prefix) = network { multiplier(*prefix) } else { 1 };
             let per_minute = match write {
                 Write::AuditRow(Some(_)) | Write::Change(Some(_)) => per_user,
-                Write::FailedLogin => client_refusals.saturating_mul(times * 2),
-                Write::Change(None) => client_refusals.saturating_mul(times),
-                Write::AuditRow(None) => client_refusals.div_ceil(5).saturating_mul(times),
+                Write::FailedLogin => client_refusals.saturating_mul(factor * 2),
+                Write::Change(None) => client_refusals.saturating_mul(factor),
+                Write::AuditRow(None) => client_refusals.div_ceil(5).saturating_mul(factor),
             };
-            Some(((*network, write), MINUTE_MICROS.checked_div(per_minute)?))
+            Some(((*network, write), MICROS_PER_MINUTE.checked_div(per_minute)?))
         })
     }
 
@@ -69,7 +69,7 @@ impl WriteLimiter {
         let refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
         self.allowances(client, write).find_map(|(key, weight)| {
             let used = refilled_at.get(&key)?.saturating_sub(self.now());
-            let excess = used.saturating_add(weight).saturating_sub(MINUTE_MICROS);
+            let excess = used.saturating_add(weight).saturating_sub(MICROS_PER_MINUTE);
             (excess > 0).then(|| Duration::from_micros(excess))
         })
     }
@@ -79,7 +79,7 @@ impl WriteLimiter {
             (self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner), self.now());
         if refilled_at.len() >= TRACKED_KEYS_MAX {
             // Evict in bulk to keep this scan rare. Nearly exhausted allowances are kept if there is room.
-            refilled_at.retain(|_, time| *time > now.saturating_add(MINUTE_MICROS / 2));
+            refilled_at.retain(|_, time| *time > now.saturating_add(MICROS_PER_MINUTE / 2));
             if refilled_at.len() >= TRACKED_KEYS_MAX / 2 {
                 refilled_at.clear();
             }
@@ -101,6 +101,6 @@ impl WriteLimiter {
 }
 
 /// Builds a 429 reply with `Retry-After`.
-pub(crate) fn throttled_reply(time: Duration) -> Reply {
-    too_many_requests("requests from this address", time)
+pub(crate) fn throttled_reply(wait: Duration) -> Reply {
+    too_many_requests("requests from this address", wait)
 }

@@ -53,16 +53,16 @@ impl ChunkedBody {
     {
         let (sender, body) = Self::channel();
         // The writer thread blocks only on this channel, so it exits as soon as the receiving task ends.
-        let (chunk_sender, mut pieces) = channel::<Bytes>(1);
+        let (chunk_sender, mut chunk_rx) = channel::<Bytes>(1);
         let writer_task = spawn_blocking(move || {
             let mut writer = ChunkWriter { chunks: chunk_sender, buffer: Vec::with_capacity(CHUNK_BYTES) };
             write(&mut writer)?;
             writer.send_chunk()
         });
-        let pass_on = async move {
-            let end = Instant::now() + REPLY_TIMEOUT;
-            while let Some(piece) = pieces.recv().await {
-                if Instant::now() > end || !sender.send(piece).await {
+        let forward = async move {
+            let deadline = Instant::now() + REPLY_TIMEOUT;
+            while let Some(chunk) = chunk_rx.recv().await {
+                if Instant::now() > deadline || !sender.send(chunk).await {
                     return;
                 }
             }
@@ -72,7 +72,7 @@ impl ChunkedBody {
                 Err(error) => tracing::error!(%error, "list writer task failed; the reply is truncated"),
             }
         };
-        tokio::spawn(pass_on.instrument(request_span()));
+        tokio::spawn(forward.instrument(request_span()));
         body
     }
 }
@@ -97,8 +97,8 @@ struct ChunkWriter {
 
 impl ChunkWriter {
     fn send_chunk(&mut self) -> io::Result<()> {
-        let piece = std::mem::replace(&mut self.buffer, Vec::with_capacity(CHUNK_BYTES));
-        self.chunks.blocking_send(piece.into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
+        let chunk = std::mem::replace(&mut self.buffer, Vec::with_capacity(CHUNK_BYTES));
+        self.chunks.blocking_send(chunk.into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
     }
 }
 
@@ -121,8 +121,8 @@ impl HttpBody for ChunkedBody {
     type Error = io::Error;
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<io::Result<Frame<Bytes>>>> {
-        self.chunks.poll_recv(cx).map(|piece| match piece {
-            Some(piece) => Some(Ok(Frame::data(piece))),
+        self.chunks.poll_recv(cx).map(|chunk| match chunk {
+            Some(chunk) => Some(Ok(Frame::data(chunk))),
             None if self.is_complete.load(Ordering::Acquire) => None,
             None => Some(Err(io::ErrorKind::Interrupted.into())),
         })
@@ -144,9 +144,9 @@ mod tests {
         });
         let (mut received, mut pieces) = (Vec::new(), 0);
         while let Some(frame) = body.frame().await {
-            let piece = frame.unwrap().into_data().unwrap();
-            assert!(piece.len() <= CHUNK_BYTES);
-            received.extend(piece);
+            let chunk = frame.unwrap().into_data().unwrap();
+            assert!(chunk.len() <= CHUNK_BYTES);
+            received.extend(chunk);
             pieces += 1;
         }
         assert!(pieces >= 4 && received == text);

@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn no_rows_give_an_empty_body() {
+    fn empty_table_has_an_empty_body() {
         assert!(token_table(false, std::iter::empty()).body.is_empty());
     }
 }

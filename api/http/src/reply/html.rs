@@ -99,8 +99,8 @@ mod tests {
         let message =
             concat!("[LinOTP 4.0.0 (Tessera ", env!("CARGO_PKG_VERSION"), ")] 1102: ERR1102: no &lt;b&gt;");
         assert!(body(&reply).contains(message));
-        let odd = error_page(StatusCode::IM_A_TEAPOT, StatusCode::IM_A_TEAPOT, -311, "x");
-        assert!(body(&odd).contains("418 418 LinOTP Error"));
+        let teapot_page = error_page(StatusCode::IM_A_TEAPOT, StatusCode::IM_A_TEAPOT, -311, "x");
+        assert!(body(&teapot_page).contains("418 418 LinOTP Error"));
     }
 
     #[test]

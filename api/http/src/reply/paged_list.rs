@@ -145,9 +145,12 @@ mod tests {
     #[test]
     fn all_rows_are_sent_if_no_page_is_requested() {
         assert_eq!(page("rp=2"), Ok(Page::All));
-        let sized =
+        let parse_page =
             |query: &str| Page::read_or_first_page(&decode(Some(query), BodyKind::None, b"").unwrap());
-        assert_eq!((sized("rp=2"), sized("rp=0")), (Ok(Page::One { number: 0, size: 2 }), Ok(Page::All)));
+        assert_eq!(
+            (parse_page("rp=2"), parse_page("rp=0")),
+            (Ok(Page::One { number: 0, size: 2 }), Ok(Page::All))
+        );
         let (text, _) = body(&render(Page::All, vec![json!({"a": 1, "b": "x"}), json!({"a": 2})]));
         assert_eq!(
             text,

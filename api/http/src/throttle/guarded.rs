@@ -16,7 +16,7 @@ use tessera_core::policy::catalogue::access::SystemRight;
 use tessera_core::user::TransactionId;
 use tessera_node::RunError;
 
-use super::{LimitState, Throttled};
+use super::{LimitState, ThrottleReason};
 use crate::metrics::Limit;
 use crate::rate_limit::writes::Write;
 use crate::rate_limit::{self, LimitKey};
@@ -56,7 +56,7 @@ struct Attempt {
     subjects: Vec<LimitKey>,
     verified: Option<LimitKey>,
     issues_challenge: bool,
-    throttled: Option<Throttled>,
+    throttled: Option<ThrottleReason>,
     /// The write that was counted, and whether it was within the limit. Each request is counted once.
     counted: Option<(Write, bool)>,
     is_refunded: bool,
@@ -91,15 +91,15 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<R::Reply, Stop> {
-        let decided = self.request.decide(cx);
-        let end = match &decided {
+        let decision = self.request.decide(cx);
+        let end = match &decision {
             Ok(_) => AttemptOutcome::Replied,
             Err(Stop::Refuse(_)) => AttemptOutcome::Refused,
             Err(Stop::Ask(_) | Stop::Defect(_)) => AttemptOutcome::Undecided,
         };
         let mut attempt = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         attempt.check(self.shared, self.limit_state, cx, end, R::AUDITED)?;
-        decided
+        decision
     }
 }
 
@@ -120,18 +120,21 @@ impl Attempt {
         self.subjects.clear();
         self.subjects.extend(cx.subjects.iter().map(rate_limit::subject_key));
         self.verified = cx.verified.as_ref().map(|verified| {
-            let known = cx.subjects.iter().zip(&self.subjects).find(|(subject, _)| *subject == verified);
-            known.map_or_else(|| rate_limit::subject_key(verified), |(_, key)| *key)
+            let entry = cx.subjects.iter().zip(&self.subjects).find(|(subject, _)| *subject == verified);
+            entry.map_or_else(|| rate_limit::subject_key(verified), |(_, key)| *key)
         });
         // Throttle external queries too: an upstream server consumes any password or OTP that it is asked to check.
-        let waits = if limit_state.is_guarded { shared.failures.retry_after(&self.subjects) } else { None };
-        self.throttled = waits.map(|(key, time)| Throttled::Failures(key, time));
+        let retry_after =
+            if limit_state.is_guarded { shared.failures.retry_after(&self.subjects) } else { None };
+        self.throttled = retry_after.map(|(key, time)| ThrottleReason::Failures(key, time));
         if cx.facts.caller.administrator.is_none() {
             self.limit_writes(shared, limit_state, cx, end, is_audited);
         }
         match self.throttled {
-            Some(Throttled::Failures(..)) => Err(Refusal::Other("throttled: too many failures".to_owned())),
-            Some(Throttled::Writes(_)) => Err(Refusal::Other("throttled: too many requests".to_owned())),
+            Some(ThrottleReason::Failures(..)) => {
+                Err(Refusal::Other("throttled: too many failures".to_owned()))
+            }
+            Some(ThrottleReason::Writes(_)) => Err(Refusal::Other("throttled: too many requests".to_owned())),
             None => Ok(()),
         }
     }
@@ -141,23 +144,24 @@ impl Attempt {
         shared: &SharedState,
         limit_state: &LimitState,
         cx: &mut Context<'_>,
-        end: AttemptOutcome,
+        outcome: AttemptOutcome,
         is_audited: bool,
     ) {
         let user = self.subjects.first().copied().or(self.verified);
         let (change, changes_state) =
-            (Write::Change(user), end == AttemptOutcome::Replied && cx.changes_state());
+            (Write::Change(user), outcome == AttemptOutcome::Replied && cx.changes_state());
         // Throttling a user must not depend on whether the code was correct. If only wrong codes were throttled, they
         // would never increment the fail counter.
-        let may_wait = changes_state || (user.is_some() && is_audited);
-        if may_wait && self.throttled.is_none() && self.counted != Some((change, true)) {
-            self.throttled = shared.writes.retry_after(&limit_state.client, change).map(Throttled::Writes);
+        let may_throttle = changes_state || (user.is_some() && is_audited);
+        if may_throttle && self.throttled.is_none() && self.counted != Some((change, true)) {
+            self.throttled =
+                shared.writes.retry_after(&limit_state.client, change).map(ThrottleReason::Writes);
         }
-        let end = if self.throttled.is_some() { AttemptOutcome::Refused } else { end };
-        let is_success = end == AttemptOutcome::Replied && cx.audit.success;
+        let outcome = if self.throttled.is_some() { AttemptOutcome::Refused } else { outcome };
+        let is_success = outcome == AttemptOutcome::Replied && cx.audit.success;
         // Self-service sign-ins have no subject, so the limit applies: a password alone can create a stored session.
         let is_login = self.verified.is_some_and(|owner| self.subjects.contains(&owner));
-        let write = match end {
+        let write = match outcome {
             AttemptOutcome::Undecided => return,
             AttemptOutcome::Replied if is_success && is_login => {
                 // Refund the write that was counted for this login's challenge.
@@ -181,7 +185,7 @@ impl Attempt {
     }
 
     const fn is_over_limit(&self) -> bool {
-        matches!(self.throttled, Some(Throttled::Writes(_)))
+        matches!(self.throttled, Some(ThrottleReason::Writes(_)))
     }
 
     /// Charges the write to the limit, at most once per request. Returns true if it is within the limit.

@@ -94,11 +94,11 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
         text: text("q"),
         events: EventFilter::ALL
             .into_iter()
-            .find(|known| known.code() == show)
+            .find(|option| option.code() == show)
             .ok_or_else(|| unknown("show"))?,
         time: TimeFilter::ALL
             .into_iter()
-            .find(|known| known.code() == time)
+            .find(|option| option.code() == time)
             .ok_or_else(|| unknown("time"))?,
         from,
         to,
@@ -150,7 +150,7 @@ fn filter(search: &Search) -> Filter {
 
 /// Matches rows that contain `text` in a searchable column or in their UI label.
 fn free_text(text: &str) -> Filter {
-    let anywhere = |column, text: &str| {
+    let contains = |column, text: &str| {
         Filter::matching(column, patterns(column, text, |text| Pattern::glob(&format!("*{text}*"))))
     };
     let columns = [
@@ -162,9 +162,9 @@ fn free_text(text: &str) -> Filter {
         Column::ActionDetail,
         Column::Info,
     ];
-    let mut any: Vec<Filter> = columns.into_iter().map(|column| anywhere(column, text)).collect();
+    let mut any: Vec<Filter> = columns.into_iter().map(|column| contains(column, text)).collect();
     if let Some((login, realm)) = text.rsplit_once('@') {
-        any.push(Filter::All(vec![anywhere(Column::User, login), anywhere(Column::Realm, realm)]));
+        any.push(Filter::All(vec![contains(Column::User, login), contains(Column::Realm, realm)]));
     }
     any.push(globs(Column::Action, &actions_matching(text)));
     any.push(globs(Column::ActionDetail, &reasons_matching(text)));
@@ -180,7 +180,7 @@ fn globs(column: Column, texts: &[impl AsRef<str>]) -> Filter {
 }
 
 fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {
-    let ago = |days: u64| UnixMillis::from_seconds(now.seconds().saturating_sub(days * SECONDS_PER_DAY));
+    let days_ago = |days: u64| UnixMillis::from_seconds(now.seconds().saturating_sub(days * SECONDS_PER_DAY));
     let unbounded = UnixMillis(u64::MAX);
     let begin = match search.time {
         TimeFilter::Any => UnixMillis(0),
@@ -188,8 +188,8 @@ fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<
             zone,
             UnixMillis::from_seconds(local_seconds(zone, now.seconds()) / SECONDS_PER_DAY * SECONDS_PER_DAY),
         ),
-        TimeFilter::Week => ago(7),
-        TimeFilter::Month => ago(30),
+        TimeFilter::Week => days_ago(7),
+        TimeFilter::Month => days_ago(30),
         TimeFilter::Custom => {
             let first = parse_date(&search.from).map_or(UnixMillis(0), |day| midnight(zone, day));
             let end = parse_date(&search.to)

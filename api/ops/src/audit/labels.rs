@@ -176,11 +176,11 @@ const QUERY_CHARS_MIN: usize = 3;
 #[must_use]
 pub fn action_label(language: Language, action: &str) -> Option<&'static str> {
     let action = action.to_ascii_lowercase();
-    let matches = |known: &str| match known.strip_suffix('*') {
+    let matches = |pattern: &str| match pattern.strip_suffix('*') {
         Some(prefix) => action.starts_with(prefix),
-        None => action == known,
+        None => action == pattern,
     };
-    let (_, english, german) = ACTIONS.iter().find(|(known, ..)| matches(known))?;
+    let (_, english, german) = ACTIONS.iter().find(|(pattern, ..)| matches(pattern))?;
     Some(language.say(english, german))
 }
 

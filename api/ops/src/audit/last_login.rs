@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::user::RealmName;
-use tessera_core::user_input::composed;
+use tessera_core::user_input::to_nfc;
 use tessera_node::audit::AuditLogRow;
 
 use super::{patterns, search_failure};
@@ -30,6 +30,6 @@ pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<
     let audit_log = call.shared.node.audit_log().await?;
     let found = audit_log.search(query).await.map_err(search_failure)?;
     // Patterns ignore case, but some resolvers are case-sensitive.
-    let belongs_to_user = |found: &AuditLogRow| composed(&found.row.user) == composed(login);
+    let belongs_to_user = |found: &AuditLogRow| to_nfc(&found.row.user) == to_nfc(login);
     Ok(audit_log.rows(found.numbers).await.map_err(search_failure)?.pop().filter(belongs_to_user))
 }

@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::decide::selfservice::account::AuthorizeHistoryView;
-use tessera_core::user_input::composed;
+use tessera_core::user_input::to_nfc;
 use tessera_node::audit::AuditLogRow;
 
 use super::{patterns, search_failure};
@@ -28,6 +28,6 @@ pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<AuditLogRow>, u6
         .map_err(search_failure)?;
     let mut rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
     // Patterns ignore case, but some resolvers are case-sensitive.
-    rows.retain(|found| user.lowercase_login.is_some() || composed(&found.row.user) == user.login);
+    rows.retain(|found| user.lowercase_login.is_some() || to_nfc(&found.row.user) == user.login);
     Ok((rows, found.total))
 }

@@ -236,11 +236,11 @@ pub(crate) fn static_tokens(language: Language, tokens: &Tokens) -> Description 
 fn token_finding(language: Language, tokens: &Tokens, problem: &str, fix: &str) -> Description {
     let (serials, count) = (names(&tokens.serials), tokens.count);
     let (named, more) = (serials.join(", "), count.saturating_sub(serials.len()));
-    let listed = match (serials.is_empty(), more) {
+    let serial_list = match (serials.is_empty(), more) {
         (true, _) => say!(language, "{count} in total", "insgesamt {count}"),
         (false, 0) => named,
         (false, _) => say!(language, "{named} and {more} more", "{named} und {more} weitere"),
     };
-    let message = format!("{problem}: {listed}.");
+    let message = format!("{problem}: {serial_list}.");
     Description { object: Object::Token, names: serials, message, fix: fix.to_owned(), command: None }
 }

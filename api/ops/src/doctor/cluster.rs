@@ -2,7 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::doctor::{BACKUP_DAYS_MAX, Certificate};
+use tessera_core::decide::system::doctor::{BACKUP_AGE_DAYS_MAX, Certificate};
 use tessera_core::time::UnixMillis;
 
 use super::{Description, Object, names};
@@ -13,11 +13,11 @@ fn node_finding(nodes: &[u64], message: String, fix: &str) -> Description {
 }
 
 pub(crate) fn plain_http(language: Language, nodes: &[u64]) -> Description {
-    let listed = node_list(language, nodes);
+    let node_names = node_list(language, nodes);
     let message = say!(
         language,
-        "Clients reach {listed} over plain HTTP, which exposes passwords, OTPs and sessions.",
-        "Clients erreichen {listed} über unverschlüsseltes HTTP; Passwörter, OTPs und Sitzungen sind mitlesbar."
+        "Clients reach {node_names} over plain HTTP, which exposes passwords, OTPs and sessions.",
+        "Clients erreichen {node_names} über unverschlüsseltes HTTP; Passwörter, OTPs und Sitzungen sind mitlesbar."
     );
     let fix = language.say(
         "Set http.certificate_file and http.private_key_file, or put a TLS proxy in front; then restart each node with an \
@@ -83,8 +83,8 @@ pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> De
     let message = match last.map(|at| at.format("%F")) {
         Some(date) => say!(
             language,
-            "The last backup was taken on {date}, more than {BACKUP_DAYS_MAX} days ago.",
-            "Die letzte Sicherung ist vom {date} und damit älter als {BACKUP_DAYS_MAX} Tage."
+            "The last backup was taken on {date}, more than {BACKUP_AGE_DAYS_MAX} days ago.",
+            "Die letzte Sicherung ist vom {date} und damit älter als {BACKUP_AGE_DAYS_MAX} Tage."
         ),
         None => {
             say!(language, "No backup found in the audit log.", "Das Audit-Log verzeichnet keine Sicherung.")
@@ -124,11 +124,11 @@ pub(crate) fn no_spare_voter(language: Language, voters: usize, unreachable: &[u
 }
 
 pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
-    let listed = node_list(language, nodes);
+    let node_names = node_list(language, nodes);
     let message = say!(
         language,
-        "Failed to reach {listed}; those certificates were not checked.",
-        "Keine Antwort von {listed}; die Zertifikate wurden dort nicht geprüft."
+        "Failed to reach {node_names}; those certificates were not checked.",
+        "Keine Antwort von {node_names}; die Zertifikate wurden dort nicht geprüft."
     );
     node_finding(nodes, message, restart_advice(language))
 }

@@ -27,11 +27,11 @@ impl RiskyPolicy<'_> {
             "Policy {name} ({actions}) {effect}.",
             "Die Richtlinie {name} ({actions}) {effect}."
         );
-        if let Some(SharedResolver { policy_realm: named, other }) = shared {
+        if let Some(SharedResolver { policy_realm, other }) = shared {
             message.push_str(&say!(
                 language,
-                " It refers to realm {named}, so it also applies to users whose token is in realm {other}.",
-                " Sie bezieht sich auf den Realm {named} und gilt daher auch für Benutzer, die ihr Token im Realm {other} haben."
+                " It refers to realm {policy_realm}, so it also applies to users whose token is in realm {other}.",
+                " Sie bezieht sich auf den Realm {policy_realm} und gilt daher auch für Benutzer, die ihr Token im Realm {other} haben."
             ));
         }
         let (fix, command) = self.fix(language, risk);
@@ -52,22 +52,22 @@ impl RiskyPolicy<'_> {
             risk,
             PolicyRisk::Passthru { .. } | PolicyRisk::Autoenrollment | PolicyRisk::SelfservicePassOnNoToken
         );
-        let when = match is_rollout {
+        let condition = match is_rollout {
             true => language.say(" once its users have tokens", ", sobald ihre Benutzer Token haben"),
             false => "",
         };
         if self.has_no_other_actions {
             let command = format!("tessera policy delete {}", shell_quote(self.name.as_str()));
             return (
-                say!(language, "Delete the policy{when}.", "Löschen Sie die Richtlinie{when}."),
+                say!(language, "Delete the policy{condition}.", "Löschen Sie die Richtlinie{condition}."),
                 Some(command),
             );
         }
         let actions = self.actions.join(", ");
         let fix = say!(
             language,
-            "Remove {actions} from the policy's actions{when}.",
-            "Entfernen Sie {actions} aus den Aktionen der Richtlinie{when}."
+            "Remove {actions} from the policy's actions{condition}.",
+            "Entfernen Sie {actions} aus den Aktionen der Richtlinie{condition}."
         );
         (fix, None)
     }

@@ -25,7 +25,7 @@ const YEARS_MAX: u64 = 100;
 
 /// A period of whole UTC days, divided into equal steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Steps {
+pub struct TrendPeriod {
     pub from: UnixMillis,
     /// The end of the period, exclusive.
     pub to: UnixMillis,
@@ -33,7 +33,7 @@ pub struct Steps {
     pub days: u64,
 }
 
-impl Steps {
+impl TrendPeriod {
     pub fn last_30_days(now: UnixMillis) -> Self {
         let tomorrow = (now.0 / DAY_MS + 1) * DAY_MS;
         Self::new(UnixMillis(tomorrow.saturating_sub(DEFAULT_DAYS * DAY_MS)), UnixMillis(tomorrow))
@@ -104,7 +104,7 @@ struct TrendBuilder {
 
 impl TrendBuilder {
     /// Adds a report. Reports must be added in chronological order.
-    fn add(&mut self, period: Steps, at: UnixMillis, count: u64) {
+    fn add(&mut self, period: TrendPeriod, at: UnixMillis, count: u64) {
         self.all_time = self.all_time.max(Some(count));
         if at < period.from {
             self.before = Some(count);
@@ -117,7 +117,7 @@ impl TrendBuilder {
         }
     }
 
-    fn trend(&self, period: Steps) -> Trend {
+    fn trend(&self, period: TrendPeriod) -> Trend {
         let mut current = self.before;
         let step = |index| match self.steps.get(&index) {
             Some((highest, last)) => {
@@ -140,7 +140,7 @@ impl TrendBuilder {
 pub async fn trends(
     call: &Call,
     status: TokenStatus,
-    period: Steps,
+    period: TrendPeriod,
 ) -> Result<Vec<(RealmName, Trend)>, Failure> {
     let (realms, reports) = visible_reports(call, &PERIOD, &[status].into()).await?;
     let mut tallies: BTreeMap<Box<str>, TrendBuilder> = BTreeMap::new();
@@ -179,16 +179,16 @@ mod tests {
             (3650, 365, 10),
             (20_000, 365, 55),
         ] {
-            let steps = Steps::new(day_of(0), day_of(length));
+            let steps = TrendPeriod::new(day_of(0), day_of(length));
             assert_eq!((steps.days, steps.count()), (days, count), "{length}");
             assert_eq!(steps.start_times().count(), count);
         }
-        let week = Steps::new(day_of(100), day_of(107));
+        let week = TrendPeriod::new(day_of(100), day_of(107));
         let indexes = [99, 100, 106, 107].map(|number| week.index_of(day_of(number)));
         assert_eq!(indexes, [None, Some(0), Some(6), None]);
     }
 
-    fn trend_of(period: Steps, reports: &[(u64, u64)]) -> Trend {
+    fn trend_of(period: TrendPeriod, reports: &[(u64, u64)]) -> Trend {
         let mut tally = TrendBuilder::default();
         for (day, count) in reports {
             tally.add(period, day_of(*day), *count);
@@ -199,7 +199,7 @@ mod tests {
     /// The count is 10 before the period, 11 and then 9 on its second day, and 12 afterwards.
     #[test]
     fn days_without_reports_repeat_the_previous_count() {
-        let period = Steps::new(day_of(10), day_of(14));
+        let period = TrendPeriod::new(day_of(10), day_of(14));
         let trend = trend_of(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
         assert_eq!(trend.steps, [Some(10), Some(11), Some(9), Some(9)]);
         assert_eq!((trend.highest, trend.all_time), (Some((11, Some(day_of(11)))), Some(15)));
@@ -207,10 +207,10 @@ mod tests {
 
     #[test]
     fn empty_period_uses_the_previous_count() {
-        let period = Steps::new(day_of(10), day_of(12));
+        let period = TrendPeriod::new(day_of(10), day_of(12));
         let empty = trend_of(period, &[]);
         assert_eq!((empty.steps, empty.highest), (vec![None, None], None));
-        let quiet = trend_of(period, &[(1, 4)]);
-        assert_eq!((quiet.steps, quiet.highest), (vec![Some(4), Some(4)], Some((4, None))));
+        let empty_trend = trend_of(period, &[(1, 4)]);
+        assert_eq!((empty_trend.steps, empty_trend.highest), (vec![Some(4), Some(4)], Some((4, None))));
     }
 }

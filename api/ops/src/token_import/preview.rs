@@ -29,6 +29,6 @@ fn preview_row(Row { line_number, token, counter, .. }: &Row) -> Value {
         ("user", json!(user)),
         ("has_pin", json!(has_pin)),
     ];
-    let present = all.into_iter().filter(|(_, value)| !value.is_null());
-    Value::Object(present.map(|(name, value)| (name.to_owned(), value)).collect::<Map<_, _>>())
+    let non_null = all.into_iter().filter(|(_, value)| !value.is_null());
+    Value::Object(non_null.map(|(name, value)| (name.to_owned(), value)).collect::<Map<_, _>>())
 }

@@ -9,8 +9,8 @@ pub(crate) async fn checkstatus(server: &Server) {
     admin.enroll("H1", "user=alice&pin=p").await;
     let policy = "name=cr&scope=authentication&action=challenge_response=*&realm=*&user=*&client=*";
     admin.post("/system/setPolicy", policy).await.value();
-    let opened = server.post("/validate/check", "user=alice&pass=p").await.json();
-    let id = opened["detail"]["transactionid"].as_str().unwrap().to_owned();
+    let challenge_reply = server.post("/validate/check", "user=alice&pass=p").await.json();
+    let id = challenge_reply["detail"]["transactionid"].as_str().unwrap().to_owned();
     let found = admin.get(&format!("/admin/checkstatus?transactionid={id}")).await.value();
     let token = &found["values"]["H1"];
     let challenge = &token["challenges"][&id];

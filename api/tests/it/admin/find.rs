@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::server::{OTPS, Server};
 
-pub(crate) async fn tokens_are_found_by_an_otp(server: &Server) {
+pub(crate) async fn tokens_are_found_by_otp(server: &Server) {
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     let path = format!("/admin/getSerialByOtp?otp={}", OTPS[1]);
@@ -23,7 +23,7 @@ pub(crate) async fn tokens_are_found_by_an_otp(server: &Server) {
     assert_eq!(server.get(&check).await.value(), true);
 }
 
-pub(crate) async fn free_serials_are_proposed(server: &Server) {
+pub(crate) async fn unused_serials_are_suggested(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;
     assert_eq!(

@@ -58,13 +58,13 @@ pub(crate) async fn fail_counters_are_reset(server: &Server) {
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=000000").await;
-    let fails = async || {
+    let fail_count = async || {
         let response = admin.get("/admin/show?serial=H1").await.value();
         response["data"][0]["LinOtp.FailCount"].clone()
     };
-    assert_eq!(fails().await, 1);
+    assert_eq!(fail_count().await, 1);
     assert_eq!(admin.post("/admin/reset", "serial=H1").await.value(), 1);
-    assert_eq!(fails().await, 0);
+    assert_eq!(fail_count().await, 0);
     assert_eq!(admin.post("/admin/reset", "").await.value(), 0);
 }
 

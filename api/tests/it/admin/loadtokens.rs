@@ -72,8 +72,8 @@ pub(crate) async fn upload_imports_tokens_and_replies_in_xml(server: &Server) {
     );
     assert!(text.contains("<status>True</status>"), "{text}");
     assert!(text.contains("<options><imported>2</imported></options>"), "{text}");
-    let escaped = text.contains("a&lt;schl\u{fc}ssel.csv") && !text.contains("a<schl");
-    assert!(escaped, "file name not escaped: {text}");
+    let is_escaped = text.contains("a&lt;schl\u{fc}ssel.csv") && !text.contains("a<schl");
+    assert!(is_escaped, "file name not escaped: {text}");
 
     let rows = admin.get("/admin/show?serial=A1").await.value();
     let row = &rows["data"][0];
@@ -100,8 +100,8 @@ pub(crate) async fn bad_row_aborts_only_a_strict_import(server: &Server) {
     );
     assert!(text.contains("<code>-311</code>"), "{text}");
     assert!(text.contains("line 2: the OTP length is not a number"), "{text}");
-    let file_without = format!("A1,{SEED}\nA3,nothex\n");
-    let answer = upload(server, Some(&admin), &[("type", "oathcsv")], Some(file_without.as_bytes())).await;
+    let bad_seed_file = format!("A1,{SEED}\nA3,nothex\n");
+    let answer = upload(server, Some(&admin), &[("type", "oathcsv")], Some(bad_seed_file.as_bytes())).await;
     assert!(answer.text().contains("line 2:") && !answer.text().contains("nothex"), "{}", answer.text());
     assert_eq!(serials(&admin).await, Vec::<String>::new());
 

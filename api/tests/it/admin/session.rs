@@ -43,7 +43,7 @@ async fn failed_logins_are_401_with_a_success_envelope() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn login_by_json_sets_both_cookies() {
+async fn json_login_sets_both_cookies() {
     let server = Server::start().await;
     let body = json!({"username": ADMIN, "password": "correct horse"}).to_string();
     let request = Request::post("/admin/login").header(CONTENT_TYPE, "application/json");
@@ -168,7 +168,7 @@ pub(super) async fn with_settings_and_administrators(
     (server, file)
 }
 
-async fn wait_until_ended(session: &Admin<'_>) {
+async fn wait_for_session_end(session: &Admin<'_>) {
     wait_until(
         async || session.get("/admin/show").await.status != StatusCode::OK,
         "the session is still valid",
@@ -209,7 +209,7 @@ async fn password_change_ends_a_session_from_an_older_version() {
     let answer = session.post("/admin/show", "").await;
     assert_eq!((answer.status, answer.cookie("access_token_cookie")), (StatusCode::OK, None));
     std::fs::write(&file, eve(HASHES[1])).unwrap();
-    wait_until_ended(&session).await;
+    wait_for_session_end(&session).await;
 }
 
 /// Endpoints that work without quorum skip revalidation. If they renewed sessions, a deleted user could stay logged in.
@@ -246,7 +246,7 @@ async fn resolver_session_ends_on_password_change_or_deletion() {
         let session = server.login("eve", "geheim").await;
         assert_eq!(session.get("/admin/show").await.status, StatusCode::OK);
         write(&replacement);
-        wait_until_ended(&session).await;
+        wait_for_session_end(&session).await;
     }
 }
 

@@ -54,8 +54,8 @@ async fn endsessions_revokes_old_and_new_cookies_and_privacyidea_tokens() {
     assert!(is_active(&eve).await && is_active(&old).await);
     assert_eq!(list().await.status, StatusCode::OK);
 
-    let ended = admin.post("/admin/endsessions", "user=eve&realm=linotp_admins").await.value();
-    assert_eq!(ended, json!({"sessions": 0, "links": 0, "administrator": true}));
+    let summary = admin.post("/admin/endsessions", "user=eve&realm=linotp_admins").await.value();
+    assert_eq!(summary, json!({"sessions": 0, "links": 0, "administrator": true}));
     assert_unauthenticated(&eve.get("/admin/show").await);
     assert_unauthenticated(&old.get("/admin/show").await);
     assert_eq!(list().await.status, StatusCode::UNAUTHORIZED);
@@ -74,7 +74,7 @@ async fn removing_own_token_ends_other_sessions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_ends_twelve_hours_after_the_sign_in() {
+async fn session_expires_twelve_hours_after_sign_in() {
     let server = Server::with(always_renew()).await;
     let admin = server.admin().await;
     for is_released in [false, true] {

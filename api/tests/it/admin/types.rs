@@ -55,12 +55,12 @@ pub(crate) async fn errors_name_the_missing_parameter(server: &Server) {
 
 pub(crate) async fn each_token_type_can_log_in(server: &Server) {
     let admin = server.admin_with_realm().await;
-    let own = "user=alice&pin=pin";
+    let owner_params = "user=alice&pin=pin";
     let check = async |serial: &str, pass: &str| {
         server.post("/validate/check_s", &format!("serial={serial}&pass={pass}")).await.value()
     };
     let init = async |form: &str| {
-        let answer = admin.post("/admin/init", &format!("{form}&{own}")).await;
+        let answer = admin.post("/admin/init", &format!("{form}&{owner_params}")).await;
         assert_eq!(answer.value(), true, "{form}");
     };
     init("type=pw&serial=P&otpkey=geheim&onetime=1").await;
@@ -88,7 +88,7 @@ pub(crate) async fn each_token_type_can_log_in(server: &Server) {
 
 /// mOTP values depend on the device PIN, which `setPin` changes. The test uses the real clock, so it computes the OTP
 /// itself, like `printf '%s%s%s' SLOT SEED PIN | md5sum`.
-pub(crate) async fn device_pin_of_motp_can_be_changed(server: &Server) {
+pub(crate) async fn motp_device_pin_can_be_changed(server: &Server) {
     let admin = server.admin().await;
     let form = "type=motp&serial=M&otppin=1234&otpkey=0123456789abcdef&pin=pin";
     assert_eq!(admin.post("/admin/init", form).await.value(), true);

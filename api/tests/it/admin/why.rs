@@ -7,8 +7,8 @@ use crate::server::{OTPS, Server};
 pub(crate) async fn explains_why_a_user_cannot_log_in(server: &Server) {
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=p&description=phone").await;
-    let wrong = server.post("/validate/check", "user=alice&pass=x000000").await.value();
-    assert_eq!(wrong, false);
+    let failed_login = server.post("/validate/check", "user=alice&pass=x000000").await.value();
+    assert_eq!(failed_login, false);
     let found = admin.get("/admin/why?user=alice").await.value();
     assert_eq!((&found["reason"], &found["realm"]), (&json!("ready"), &json!("myrealm")));
     let last = &found["last_login"];

@@ -37,9 +37,9 @@ pub(crate) async fn list(server: &Server) {
     for query in ["sortBy=shoe", "page=9", "pageSize=many"] {
         assert_eq!(admin.get(&format!("/api/v2/tokens/?{query}")).await.error().0, -311, "{query}");
     }
-    let moved = admin.get("/api/v2/tokens?page=0").await;
+    let redirect = admin.get("/api/v2/tokens?page=0").await;
     assert_eq!(
-        (moved.status.as_u16(), &moved.headers[LOCATION]),
+        (redirect.status.as_u16(), &redirect.headers[LOCATION]),
         (308, &"/api/v2/tokens/?page=0".parse().unwrap())
     );
     assert_eq!(admin.post("/api/v2/tokens/", "").await.status, 405);

@@ -73,10 +73,10 @@ pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
     let signed = check(&lines, key).unwrap();
     assert!(signed > sealed, "the export signs the row of /audit/key too");
 
-    let mut changed = lines.clone();
-    changed[5]["row"]["Audit"]["user"] = json!("mallory");
-    let number = changed[5]["number"].as_u64().unwrap();
-    assert_eq!(check(&changed, key), Err(ExportVerifyError::Changed(number)));
+    let mut tampered = lines.clone();
+    tampered[5]["row"]["Audit"]["user"] = json!("mallory");
+    let number = tampered[5]["number"].as_u64().unwrap();
+    assert_eq!(check(&tampered, key), Err(ExportVerifyError::Changed(number)));
     let mut missing = lines.clone();
     missing.remove(5);
     assert_eq!(check(&missing, key), Err(ExportVerifyError::Missing(number)));

@@ -32,8 +32,8 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
         server.node.store().wait_for_history().await.unwrap();
         head
     };
-    let mut called = 0;
-    let mut wrong = Vec::new();
+    let mut call_count = 0;
+    let mut mismatches = Vec::new();
     for (path, methods) in document["paths"].as_object().unwrap() {
         // Skip calls that end the session or that change or stop the cluster.
         let skipped = ["/admin/logout", "/cluster/backup", "/cluster/leave"].contains(&path.as_str());
@@ -61,14 +61,14 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
                 _ => false,
             };
             if !right {
-                wrong.push(format!("{method} {url}: {rows:?}"));
+                mismatches.push(format!("{method} {url}: {rows:?}"));
             }
-            called += 1;
+            call_count += 1;
         }
         if path == "/admin/login" {
             admin = server.admin().await;
         }
     }
-    assert_eq!(wrong, Vec::<String>::new());
-    assert!(called > 60, "only {called} calls");
+    assert_eq!(mismatches, Vec::<String>::new());
+    assert!(call_count > 60, "only {call_count} calls");
 }

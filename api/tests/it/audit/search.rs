@@ -35,7 +35,7 @@ fn columns(reply: &Value, names: &[&str]) -> Vec<Vec<Value>> {
     rows.iter().map(|row| names.iter().map(|name| row["cell"][index(name)].clone()).collect()).collect()
 }
 
-pub(super) async fn rows_are_found_by_their_columns(server: &Server) {
+pub(super) async fn rows_are_filtered_by_column(server: &Server) {
     let admin = server.admin_with_realm().await;
     admin.enroll("S1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=000000").await;
@@ -68,8 +68,8 @@ pub(super) async fn failed_logins_have_a_reason_code(server: &Server) {
         server.post("/validate/check", &format!("user=bob&pass={otp}")).await;
         let found = admin.get("/audit/search?rp=1&sortorder=desc&action=validate/check").await.json();
         assert_eq!(found["rows"][0].get("reason"), reason.as_ref());
-        let listed = admin.get("/api/v2/auditlog/?action=validate/check").await.value();
-        assert_eq!(listed["pageRecords"][0].get("reason"), reason.as_ref());
+        let listing = admin.get("/api/v2/auditlog/?action=validate/check").await.value();
+        assert_eq!(listing["pageRecords"][0].get("reason"), reason.as_ref());
     }
 }
 

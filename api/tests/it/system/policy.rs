@@ -40,8 +40,9 @@ pub(crate) async fn policies_are_set_shown_checked_and_deleted(server: &Server) 
     let check =
         admin.get("/system/checkPolicy?user=&realm=other&scope=authentication&action=otppin&client=").await;
     assert_eq!(check.value(), json!({"allowed": false, "policy": {}}));
-    let open = admin.get("/system/checkPolicy?user=a&realm=&scope=admin&action=x&client=").await.value();
-    assert!(open["allowed"] == true && open["policy"].is_string(), "{open}");
+    let unrestricted =
+        admin.get("/system/checkPolicy?user=a&realm=&scope=admin&action=x&client=").await.value();
+    assert!(unrestricted["allowed"] == true && unrestricted["policy"].is_string(), "{unrestricted}");
     assert_eq!(admin.get("/system/checkPolicy?user=a").await.error().0, 905);
     let flexi = admin.get("/system/policies_flexi?rp=1&page=1").await;
     assert_eq!(flexi.headers["content-type"], "text/html; charset=utf-8");
@@ -124,20 +125,20 @@ pub(crate) async fn definitions_have_type_description_and_values(server: &Server
 pub(crate) async fn logins_follow_policies(server: &Server) {
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "&user=alice&pin=1234").await;
-    let only_otp = format!("user=alice&pass={}", OTPS[0]);
-    let unexplained = server.post("/validate/check", &only_otp).await;
-    assert_eq!((unexplained.value(), unexplained.json().get("detail")), (json!(false), None));
+    let otp_only = format!("user=alice&pass={}", OTPS[0]);
+    let plain_reply = server.post("/validate/check", &otp_only).await;
+    assert_eq!((plain_reply.value(), plain_reply.json().get("detail")), (json!(false), None));
     admin.post("/system/setPolicy", SET).await.value();
     let details = "name=d&scope=authorization&action=detail_on_success,detail_on_fail&realm=*";
     admin.post("/system/setPolicy", details).await.value();
-    let accepted = server.post("/validate/check", &only_otp).await.json();
+    let accepted = server.post("/validate/check", &otp_only).await.json();
     assert_eq!(accepted["result"]["value"], true);
     assert_eq!(
         (&accepted["detail"]["serial"], &accepted["detail"]["realm"]),
         (&json!("H1"), &json!("myrealm"))
     );
     assert_eq!(accepted["detail"]["user"]["username"], "alice");
-    let refused = server.post("/validate/check", &only_otp).await.json();
+    let refused = server.post("/validate/check", &otp_only).await.json();
     assert_eq!(refused["detail"], json!({"error": "wrong otp value", "reason": "wrong_otp"}));
 }
 
@@ -166,10 +167,10 @@ pub(crate) async fn policies_are_explained(server: &Server) {
     admin.post("/system/setPolicy", "name=b&scope=authentication&action=otppin%3D1&realm=*").await.value();
     let path =
         "/system/explainPolicy?scope=authentication&action=otppin&user=alice&realm=myrealm&client=10.0.0.1";
-    let explained = admin.get(path).await.value();
-    assert_eq!((&explained[0]["policy"]["name"], &explained[0]["counts"]), (&json!("b"), &json!(false)));
-    assert_eq!(explained[0]["reason"], "overridden by a policy with a more specific realm");
-    assert_eq!((&explained[1]["counts"], &explained[1]["reason"]), (&json!(true), &json!("counts")));
+    let explanation = admin.get(path).await.value();
+    assert_eq!((&explanation[0]["policy"]["name"], &explanation[0]["counts"]), (&json!("b"), &json!(false)));
+    assert_eq!(explanation[0]["reason"], "overridden by a policy with a more specific realm");
+    assert_eq!((&explanation[1]["counts"], &explanation[1]["reason"]), (&json!(true), &json!("counts")));
     assert_eq!(admin.get("/system/explainPolicy?scope=authentication").await.error().0, 905);
 }
 
@@ -179,11 +180,14 @@ pub(crate) async fn a_draft_is_explained_and_not_stored(server: &Server) {
     let file = "[draft]\nscope = authentication\naction = otppin=2\nrealm = myrealm\n";
     let draft: String = form_urlencoded::byte_serialize(file.as_bytes()).collect();
     let form = format!("scope=authentication&action=otppin&user=alice&realm=myrealm&draft={draft}");
-    let explained = admin.post("/system/explainPolicy", &form).await.value();
-    assert_eq!((&explained[0]["policy"]["name"], &explained[0]["counts"]), (&json!("b"), &json!(false)));
-    assert_eq!((&explained[1]["policy"]["name"], &explained[1]["counts"]), (&json!("draft"), &json!(true)));
+    let explanation = admin.post("/system/explainPolicy", &form).await.value();
+    assert_eq!((&explanation[0]["policy"]["name"], &explanation[0]["counts"]), (&json!("b"), &json!(false)));
+    assert_eq!(
+        (&explanation[1]["policy"]["name"], &explanation[1]["counts"]),
+        (&json!("draft"), &json!(true))
+    );
     let stored = admin.get("/system/getPolicy?display_inactive=1").await.value();
     assert!(stored.get("b").is_some() && stored.get("draft").is_none(), "{stored}");
-    let wrong = "scope=authentication&action=otppin&draft=otppin%3D2";
-    assert_eq!(admin.post("/system/explainPolicy", wrong).await.error().0, -311);
+    let bad_draft = "scope=authentication&action=otppin&draft=otppin%3D2";
+    assert_eq!(admin.post("/system/explainPolicy", bad_draft).await.error().0, -311);
 }

@@ -29,7 +29,7 @@ fn broken_gateway() -> String {
 async fn providers_are_set_shown_and_deleted() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let set = |more: &str| format!("{SET}{more}");
+    let set = |extra: &str| format!("{SET}{extra}");
     let broken = broken_gateway();
     let config = format!("%7B%22URL%22%3A%22http%3A%2F%2F{broken}%2F%22%2C%22PASSWORD%22%3A%22geheim%22%7D");
     assert_eq!(admin.post("/system/setProvider", &set(&format!("one&config={config}"))).await.value(), true);
@@ -64,9 +64,9 @@ async fn providers_are_set_shown_and_deleted() {
     for (form, problem) in
         [("type=sms&name=one", "connection closed"), ("type=sms&name=two&to=555", "URL is missing")]
     {
-        let tested = admin.post("/system/testProvider", form).await;
-        assert_eq!(tested.value(), false, "{form}");
-        let message = tested.json()["detail"]["message"].as_str().unwrap().to_owned();
+        let test_reply = admin.post("/system/testProvider", form).await;
+        assert_eq!(test_reply.value(), false, "{form}");
+        let message = test_reply.json()["detail"]["message"].as_str().unwrap().to_owned();
         assert!(message.contains(problem), "{form}: {message}");
     }
     assert_eq!(admin.post("/system/testProvider", "type=sms&name=x").await.error().0, -311);
@@ -116,11 +116,14 @@ async fn smspin_sends_an_sms_if_the_pin_is_correct() {
     let enrolled = admin.post("/admin/init", init).await;
     assert!(enrolled.json()["detail"].get("otpkey").is_none(), "the seed must not be returned");
     assert_eq!(server.post("/validate/smspin", "user=alice&pass=wrong").await.value(), false);
-    let sent = server.post("/validate/smspin", "user=alice&pass=mypin").await;
-    assert_eq!((sent.value(), &sent.json()["detail"]["message"]), (json!(true), &json!("sms submitted")));
+    let sms_reply = server.post("/validate/smspin", "user=alice&pass=mypin").await;
+    assert_eq!(
+        (sms_reply.value(), &sms_reply.json()["detail"]["message"]),
+        (json!(true), &json!("sms submitted"))
+    );
     let again = server.post("/validate/smspin", "user=alice&pass=mypin").await;
     assert_eq!(again.value(), true);
-    assert_ne!(again.json()["detail"]["transactionid"], sent.json()["detail"]["transactionid"]);
+    assert_ne!(again.json()["detail"]["transactionid"], sms_reply.json()["detail"]["transactionid"]);
     let text = std::fs::read_to_string(&file).unwrap();
     let otp = text.strip_prefix("555:").unwrap();
     assert_eq!(server.post("/validate/check", &format!("user=alice&pass=mypin{otp}")).await.value(), true);

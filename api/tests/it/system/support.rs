@@ -37,9 +37,9 @@ pub(crate) async fn support(server: &Server) {
     for serial in ["H1", "H2", "H3"] {
         admin.enroll(serial, "").await;
     }
-    let exceeded = admin.get("/system/isSupportValid").await;
-    assert_eq!(exceeded.value(), false);
-    assert!(exceeded.json()["detail"]["reason"].as_str().unwrap().contains("3 active tokens"));
+    let over_limit = admin.get("/system/isSupportValid").await;
+    assert_eq!(over_limit.value(), false);
+    assert!(over_limit.json()["detail"]["reason"].as_str().unwrap().contains("3 active tokens"));
     for text in ["", "nonsense", &subscription_file("expire=2020-01-01")] {
         assert_eq!(admin.post("/system/setSupport", &form(text)).await.error().0, -311, "{text}");
     }

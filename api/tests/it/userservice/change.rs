@@ -112,8 +112,8 @@ pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>
         browser.admin.enroll(serial, more).await;
     }
     browser.sign_in().await;
-    let listed = browser.get("usertokenlist", "active=false").await.value();
-    let [token] = listed.as_array().unwrap().as_slice() else { panic!("{listed}") };
+    let token_list = browser.get("usertokenlist", "active=false").await.value();
+    let [token] = token_list.as_array().unwrap().as_slice() else { panic!("{token_list}") };
     let fields = ["LinOtp.TokenSerialnumber", "LinOtp.RealmNames", "LinOtp.LastAuthSuccess", "Enrollment"]
         .map(|name| &token[name]);
     assert_eq!(json!(fields), json!(["OFF", ["myrealm"], "", { "status": "completed" }]));
@@ -147,7 +147,7 @@ pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>
         .json();
     let cell = grid["rows"][0]["cell"].as_array().unwrap();
     assert_eq!(json!(cell[1..6]), json!(["userservice/verify", "1", "OWN", "HMAC", ""]));
-    let shape: String = cell[0].as_str().unwrap().replace(|letter: char| letter.is_ascii_digit(), "0");
+    let shape: String = cell[0].as_str().unwrap().replace(|c: char| c.is_ascii_digit(), "0");
     assert_eq!(
         (shape.as_str(), cell.len(), grid["rows"].as_array().unwrap().len()),
         ("0000-00-00 00:00:00.000000", 8, 2)

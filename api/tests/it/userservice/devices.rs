@@ -50,9 +50,13 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
     };
     assert_eq!(status().await["status"], "open");
     scan(browser, id, &challenge["message"]).await;
-    let closed = status().await;
+    let final_status = status().await;
     assert_eq!(
-        json!([closed["status"], closed["valid_tan"], closed["token"]["offline_info"]["user_token_id"]]),
+        json!([
+            final_status["status"],
+            final_status["valid_tan"],
+            final_status["token"]["offline_info"]["user_token_id"]
+        ]),
         json!(["closed", true, 7])
     );
     assert_eq!(progress(browser).await, json!({ "status": "completed" }));
@@ -87,9 +91,9 @@ pub(super) async fn passkey_is_registered_and_used(browser: &Browser<'_>) {
     let (serial, mut key) = (&enrolled["serial"], Authenticator::new(1));
     assert_eq!(progress(browser).await, json!({ "status": "unpaired" }));
     assert!(browser.sign_in().await.is_accepted(), "the passkey is not active yet");
-    let listed = browser.get("usertokenlist", "").await;
-    assert_eq!(listed.value()[0]["LinOtp.TokenInfo"]["rp_id"], "example.org");
-    assert!(!listed.text().contains(enrolled["registerrequest"]["challenge"].as_str().unwrap()));
+    let token_list = browser.get("usertokenlist", "").await;
+    assert_eq!(token_list.value()[0]["LinOtp.TokenInfo"]["rp_id"], "example.org");
+    assert!(!token_list.text().contains(enrolled["registerrequest"]["challenge"].as_str().unwrap()));
     let (_, again) = browser
         .post("fido2_activate_begin", json!({ "serial": serial, "type": "fido2" }))
         .await
@@ -139,7 +143,7 @@ pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
         json!([value["activate"], token["label"], token["serial"]]),
         json!([true, "alice@myrealm", enrolled["serial"]])
     );
-    let sent = |name: &str| {
+    let url_param = |name: &str| {
         token["url"]
             .as_str()
             .unwrap()
@@ -148,7 +152,7 @@ pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
             .unwrap()
             .as_bytes()
     };
-    let (nonce, mut key) = (HEX.decode(sent("no=")).unwrap(), [0; 32]);
+    let (nonce, mut key) = (HEX.decode(url_param("no=")).unwrap(), [0; 32]);
     let secret = [
         &HEX.decode(enrolled["sharedsecret"].as_str().unwrap().as_bytes()).unwrap(),
         &b"foobar"[..],
@@ -163,7 +167,7 @@ pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
         &mut key,
     );
     // RFC 6287 section 5.
-    let mut input = [SUITE.as_bytes(), &[0], sent("ch=")].concat();
+    let mut input = [SUITE.as_bytes(), &[0], url_param("ch=")].concat();
     input.resize(SUITE.len() + 1 + 128, 0);
     let mac = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), &input);
     let number =

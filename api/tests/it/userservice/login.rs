@@ -44,8 +44,9 @@ pub(super) async fn login_starts_a_session_and_logout_ends_it(browser: &Browser<
     assert_eq!(browser.get("userinfo", "").await.value()["username"], "alice");
     browser.post_raw("userinfo", json!({})).await.assert_signed_out();
     browser.post_raw("userinfo", json!({ "session": "0".repeat(64) })).await.assert_signed_out();
-    let moved = browser.request("GET", &format!("userinfo?session={session}")).body(Body::empty()).unwrap();
-    browser.node().send_from(Ipv4Addr::new(10, 0, 0, 9), moved).await.assert_signed_out();
+    let other_ip_request =
+        browser.request("GET", &format!("userinfo?session={session}")).body(Body::empty()).unwrap();
+    browser.node().send_from(Ipv4Addr::new(10, 0, 0, 9), other_ip_request).await.assert_signed_out();
     assert!(
         !browser.post("login", json!({ "username": "alice", "password": PASSWORD })).await.is_accepted(),
         "already signed in"
@@ -90,8 +91,8 @@ pub(super) async fn mfa_login_works_in_one_or_three_requests(browser: &Browser<'
             .map(|name| &challenge[name]);
     assert_eq!(json!(fields), json!([["offline"], "OWN", "HMAC", "Fob", null]));
     let poll = format!("transactionid={}", challenge["transactionId"].as_str().unwrap());
-    let open = json!({ "received_count": 0, "received_tan": false, "valid_tan": false, "message": challenge["message"], "status": "open", "accept": false, "reject": false });
-    assert_eq!(browser.get("login", &poll).await.value_and_detail(), (json!(false), open));
+    let open_status = json!({ "received_count": 0, "received_tan": false, "valid_tan": false, "message": challenge["message"], "status": "open", "accept": false, "reject": false });
+    assert_eq!(browser.get("login", &poll).await.value_and_detail(), (json!(false), open_status));
     assert!(!browser.get("login", "transactionid=12345678901234567").await.is_accepted());
     assert!(!browser.post("login", json!({ "otp": "000000" })).await.is_accepted());
     assert_eq!(browser.token("OWN").await["LinOtp.FailCount"], 1);

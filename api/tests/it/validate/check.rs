@@ -20,8 +20,8 @@ async fn an_otp_is_accepted_once_and_the_reply_is_exact() {
     assert_eq!(first.text(), expected);
     let again = server.post("/validate/check", &format!("user=alice&pass=mypin{}", OTPS[0])).await;
     assert_eq!(again.value(), false);
-    let by_get = server.get(&format!("/validate/check?user=alice@myrealm&pass=mypin{}", OTPS[1])).await;
-    assert_eq!(by_get.value(), true);
+    let get_reply = server.get(&format!("/validate/check?user=alice@myrealm&pass=mypin{}", OTPS[1])).await;
+    assert_eq!(get_reply.value(), true);
     let info = format!("user=alice&pass=mypin{}&auth_info=true", OTPS[2]);
     let answer = server.post("/validate/check", &info).await;
     assert_eq!(answer.value(), true);

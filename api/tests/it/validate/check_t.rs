@@ -28,24 +28,25 @@ async fn challenge_is_issued_answered_and_polled() {
     assert_eq!(detail["ocraurl"]["value"], url);
     assert!(detail["ocraurl"]["img"].as_str().unwrap().starts_with("<img id=\"challenge_qrcode\""));
 
-    let wrong = server.post("/validate/check_t", &format!("transactionid={transaction}&pass=000000")).await;
-    assert_eq!(wrong.value(), json!({"value": false, "failcount": 1}));
+    let wrong_otp =
+        server.post("/validate/check_t", &format!("transactionid={transaction}&pass=000000")).await;
+    assert_eq!(wrong_otp.value(), json!({"value": false, "failcount": 1}));
     let status = |form: &str| format!("transactionid={transaction}&{form}");
-    let polled = server.post("/validate/check_status", &status("user=alice&pass=pin")).await;
-    assert_eq!(polled.value(), true);
-    let open = json!({"received_count": 1, "received_tan": true, "valid_tan": false, "message": url,
+    let poll = server.post("/validate/check_status", &status("user=alice&pass=pin")).await;
+    assert_eq!(poll.value(), true);
+    let open_status = json!({"received_count": 1, "received_tan": true, "valid_tan": false, "message": url,
         "status": "open", "token": {"serial": "O1", "type": "ocra2"}});
-    assert_eq!(polled.json()["detail"], json!({"transactions": {transaction.clone(): open}}));
+    assert_eq!(poll.json()["detail"], json!({"transactions": {transaction.clone(): open_status}}));
     assert_eq!(server.post("/validate/check_status", &status("pass=nip")).await.value(), false);
     assert_eq!(server.post("/validate/check_status", "pass=pin").await.value(), false);
 
     // privacyIDEA's PAM and RADIUS modules use this spelling.
     assert_eq!(detail["transaction_id"], *transaction);
-    let wrong = format!("user=alice&transaction_id={transaction}&pass=000000");
-    assert_eq!(server.post("/validate/check", &wrong).await.value(), false);
-    let polled = format!("transaction_id={transaction}&pass=pin");
-    let polled = server.post("/validate/check_status", &polled).await.json();
-    assert_eq!(polled["detail"]["transactions"][&transaction]["received_count"], 2);
+    let wrong_otp = format!("user=alice&transaction_id={transaction}&pass=000000");
+    assert_eq!(server.post("/validate/check", &wrong_otp).await.value(), false);
+    let poll = format!("transaction_id={transaction}&pass=pin");
+    let poll = server.post("/validate/check_status", &poll).await.json();
+    assert_eq!(poll["detail"]["transactions"][&transaction]["received_count"], 2);
 
     let other = format!("transactionid={transaction}&pass=243178&token_type=hmac");
     let other = server.post("/validate/check_t", &other).await;
@@ -61,8 +62,8 @@ async fn challenge_is_issued_answered_and_polled() {
     assert_eq!(right.json()["id"], 1);
     let again = server.post("/validate/check_t", &format!("transactionid={transaction}&pass=243178")).await;
     assert_eq!(again.value()["value"], false);
-    let closed = server.post("/validate/check_status", &status("pass=pin")).await;
-    let challenge_status = &closed.json()["detail"]["transactions"][&transaction];
+    let final_poll = server.post("/validate/check_status", &status("pass=pin")).await;
+    let challenge_status = &final_poll.json()["detail"]["transactions"][&transaction];
     assert_eq!(
         (&challenge_status["status"], &challenge_status["valid_tan"]),
         (&json!("closed"), &json!(true))

@@ -39,14 +39,14 @@ async fn three_nodes_agree_on_lock_expiry() {
 
     // In a new cluster, locks expire after 15 minutes.
     send_wrong_otps(&cluster).await;
-    let seen = lock_states(&cluster, &admin).await;
-    assert!(seen[0].0.as_str().is_some_and(|end| end.ends_with(" GMT")), "{seen:?}");
-    assert!(seen.iter().all(|one| *one == seen[0]) && seen[0].1 == 10, "{seen:?}");
+    let states = lock_states(&cluster, &admin).await;
+    assert!(states[0].0.as_str().is_some_and(|end| end.ends_with(" GMT")), "{states:?}");
+    assert!(states.iter().all(|one| *one == states[0]) && states[0].1 == 10, "{states:?}");
     for server in &cluster.servers {
         assert_eq!(log_in(server, OTPS[0]).await, false);
     }
-    let own = admin.at(second).get("/api/v2/tokens/H1").await.value();
-    assert!(own["usageData"]["lockedUntil"].is_string(), "{own}");
+    let token_info = admin.at(second).get("/api/v2/tokens/H1").await.value();
+    assert!(token_info["usageData"]["lockedUntil"].is_string(), "{token_info}");
 
     admin.at(second).post("/admin/reset", "serial=H1").await;
     assert_eq!(lock_states(&cluster, &admin).await, vec![(Value::Null, json!(0)); 3]);

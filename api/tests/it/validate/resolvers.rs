@@ -85,11 +85,11 @@ async fn dead_resolver_does_not_block_other_logins() {
     // In a realm with both resolvers, the dead one is now skipped.
     admin.enroll("T2", "user=alice&realm=both&pin=1234").await;
     assert_eq!(server.post("/validate/check", &check("both", OTPS[0])).await.value(), true);
-    let tested = admin.post("/admin/testresolver", "name=dead").await.value();
-    assert_eq!([&tested["result"], &tested["cause"]], ["error", "no_response"]);
-    assert!(tested["desc"].as_str().unwrap().contains("timed out after"), "{tested}");
-    let tested = admin.post("/admin/testresolver", "name=pwres").await.value();
-    assert_eq!(tested, json!({"result": true, "desc": {"rows": 2, "err_string": ""}}));
+    let test_result = admin.post("/admin/testresolver", "name=dead").await.value();
+    assert_eq!([&test_result["result"], &test_result["cause"]], ["error", "no_response"]);
+    assert!(test_result["desc"].as_str().unwrap().contains("timed out after"), "{test_result}");
+    let test_result = admin.post("/admin/testresolver", "name=pwres").await.value();
+    assert_eq!(test_result, json!({"result": true, "desc": {"rows": 2, "err_string": ""}}));
     assert_eq!(admin.post("/admin/testresolver", "name=nobody").await.error().0, -311);
     assert_eq!(admin.post("/admin/testresolver", "").await.error().0, 905);
 }

@@ -120,8 +120,8 @@ pub(crate) fn provider(
     class: ProviderClass,
     field: &Field,
 ) -> (&'static str, &'static str) {
-    let specific = find(REST_SMS, field).filter(|_| class == ProviderClass::RestSms);
-    translate(language, field, specific.or_else(|| find(PROVIDER, field)))
+    let class_override = find(REST_SMS, field).filter(|_| class == ProviderClass::RestSms);
+    translate(language, field, class_override.or_else(|| find(PROVIDER, field)))
 }
 
 fn find(table: &[Translation], field: &Field) -> Option<Translation> {

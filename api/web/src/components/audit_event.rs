@@ -53,15 +53,15 @@ impl EventKind {
     }
 
     pub(crate) fn label(&self, language: Language) -> String {
-        let refused = |what: &str| format!("{}: {what}", language.say("Rejected", "Abgelehnt"));
+        let rejection = |cause: &str| format!("{}: {cause}", language.say("Rejected", "Abgelehnt"));
         let (english, german) = match self {
             Self::LoggedIn => ("Logged in", "Angemeldet"),
             Self::Challenged => ("Code requested", "Code angefordert"),
             Self::Failed(reason) => return labels::reason_label(language, *reason).to_owned(),
-            Self::Refused(detail) => return refused(detail),
+            Self::Refused(detail) => return rejection(detail),
             Self::Call { path, success, .. } => {
                 let label = labels::action_label(language, path).map_or_else(|| path.clone(), str::to_owned);
-                return if *success { label } else { refused(&label) };
+                return if *success { label } else { rejection(&label) };
             }
         };
         language.say(english, german).to_owned()

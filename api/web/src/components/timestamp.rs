@@ -6,7 +6,7 @@ use tessera_api_http::say;
 
 /// A date relative to today. Months and days start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Day {
+pub(crate) enum RelativeDay {
     Today,
     Yesterday,
     ThisYear { month: u8, day: u8 },
@@ -17,7 +17,7 @@ pub(crate) enum Day {
 pub(crate) struct Timestamp {
     /// ISO 8601, in UTC.
     pub(crate) exact: String,
-    pub(crate) day: Day,
+    pub(crate) day: RelativeDay,
     pub(crate) hour: u8,
     pub(crate) minute: u8,
 }
@@ -50,10 +50,10 @@ impl Timestamp {
     /// Renders the time if the timestamp is from today, or the date otherwise.
     pub(crate) fn short(&self, language: Language) -> Markup {
         let text = match self.day {
-            Day::Today => self.time_of_day(),
-            Day::Yesterday => language.say("yesterday", "gestern").to_owned(),
-            Day::ThisYear { month, day } => date(language, month, day),
-            Day::Other { year, month, day } => format!("{} {year}", date(language, month, day)),
+            RelativeDay::Today => self.time_of_day(),
+            RelativeDay::Yesterday => language.say("yesterday", "gestern").to_owned(),
+            RelativeDay::ThisYear { month, day } => date(language, month, day),
+            RelativeDay::Other { year, month, day } => format!("{} {year}", date(language, month, day)),
         };
         self.element(&text)
     }
@@ -62,10 +62,12 @@ impl Timestamp {
     pub(crate) fn long(&self, language: Language) -> Markup {
         let clock = self.time_of_day();
         let text = match self.day {
-            Day::Today => clock,
-            Day::Yesterday => say!(language, "Yesterday {clock}", "Gestern {clock}"),
-            Day::ThisYear { month, day } => format!("{} {clock}", date(language, month, day)),
-            Day::Other { year, month, day } => format!("{} {year} {clock}", date(language, month, day)),
+            RelativeDay::Today => clock,
+            RelativeDay::Yesterday => say!(language, "Yesterday {clock}", "Gestern {clock}"),
+            RelativeDay::ThisYear { month, day } => format!("{} {clock}", date(language, month, day)),
+            RelativeDay::Other { year, month, day } => {
+                format!("{} {year} {clock}", date(language, month, day))
+            }
         };
         self.element(&text)
     }
@@ -81,17 +83,18 @@ mod tests {
 
     #[test]
     fn formats_relative_dates() {
-        let when = |day| Timestamp { exact: "2026-12-17T16:20:00Z".to_owned(), day, hour: 17, minute: 5 };
+        let timestamp =
+            |day| Timestamp { exact: "2026-12-17T16:20:00Z".to_owned(), day, hour: 17, minute: 5 };
         for (day, short, long) in [
-            (Day::Today, ">17:05<", ">17:05<"),
-            (Day::Yesterday, ">yesterday<", ">Yesterday 17:05<"),
-            (Day::ThisYear { month: 12, day: 3 }, ">3 Dec<", ">3 Dec 17:05<"),
-            (Day::Other { year: 2024, month: 5, day: 31 }, ">31 May 2024<", ">31 May 2024 17:05<"),
+            (RelativeDay::Today, ">17:05<", ">17:05<"),
+            (RelativeDay::Yesterday, ">yesterday<", ">Yesterday 17:05<"),
+            (RelativeDay::ThisYear { month: 12, day: 3 }, ">3 Dec<", ">3 Dec 17:05<"),
+            (RelativeDay::Other { year: 2024, month: 5, day: 31 }, ">31 May 2024<", ">31 May 2024 17:05<"),
         ] {
-            assert!(when(day).short(Language::English).0.contains(short), "{short}");
-            assert!(when(day).long(Language::English).0.contains(long), "{long}");
+            assert!(timestamp(day).short(Language::English).0.contains(short), "{short}");
+            assert!(timestamp(day).long(Language::English).0.contains(long), "{long}");
         }
-        let german = when(Day::ThisYear { month: 3, day: 3 }).long(Language::German).0;
+        let german = timestamp(RelativeDay::ThisYear { month: 3, day: 3 }).long(Language::German).0;
         assert!(german.contains(">3. März 17:05<") && german.contains("2026-12-17T16:20:00Z"));
     }
 }

@@ -114,15 +114,15 @@ impl State {
 
 /// Renders recovery codes, each split in two for readability.
 pub(crate) fn code_list(codes: &[String]) -> Markup {
-    let grouped = |code: &str| {
+    let format_code = |code: &str| {
         let (first, second) = code.split_at_checked(code.len() / 2).unwrap_or((code, ""));
         format!("{first} {second}")
     };
-    html! { ol.card.codes data-secret { @for code in codes { li.code { (grouped(code)) } } } }
+    html! { ol.card.codes data-secret { @for code in codes { li.code { (format_code(code)) } } } }
 }
 
 /// Extracts the secret from an `otpauth` URL and splits it into groups of four.
-pub(crate) fn grouped_secret(url: &str) -> String {
+pub(crate) fn format_secret(url: &str) -> String {
     let key = url.split(['?', '&']).find_map(|pair| pair.strip_prefix("secret=")).unwrap_or_default();
     let groups: Vec<&str> = key.as_bytes().chunks(4).filter_map(|group| str::from_utf8(group).ok()).collect();
     groups.join(" ")
@@ -134,17 +134,17 @@ pub(crate) fn token_url(serial: &str) -> String {
 
 /// Renders hidden error messages. The script reveals the one that matches the browser's error.
 pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: &str) -> Markup {
-    let cancelled = language.say(
+    let cancelled_text = language.say(
         "The request timed out or was cancelled. Try again.",
         "Die Anfrage ist abgelaufen oder wurde abgebrochen. Versuchen Sie es noch einmal.",
     );
-    let unsupported =
+    let unsupported_text =
         language.say("This browser does not support passkeys.", "Dieser Browser unterstützt keine Passkeys.");
     let errors = [
         ("InvalidStateError", duplicate),
         ("SecurityError", wrong_domain),
-        ("NotAllowedError", cancelled),
-        ("", unsupported),
+        ("NotAllowedError", cancelled_text),
+        ("", unsupported_text),
     ];
     html! {
         @for (name, text) in errors { p.problem role="alert" hidden data-problem=(name) { (text) } }

@@ -10,7 +10,7 @@ use tessera_core::record::{SessionStage, TokenType};
 
 use super::context::{PortalContext, find_token, form_action, next_url};
 use super::layout::FormError;
-use super::login::view::SecondStep;
+use super::login::view::MfaStep;
 use super::second_factor::handler::{OpenChallenge, Step};
 use super::second_factor::view::{FactorForm, FactorInput};
 use super::{enroll, second_factor, troubleshooting};
@@ -59,11 +59,11 @@ fn page(
         .filter_map(|name| Some(format!("{name}={}", url_encode(call.params.non_empty(name)?))));
     let address = format!("/selfservice/confirm?{}", retained_params.collect::<Vec<_>>().join("&"));
     let mut tokens = usable_methods(portal);
-    let is_chosen = |token: &&OwnToken| Some(token.row.serial.as_str()) == call.params.non_empty("serial");
+    let is_selected = |token: &&OwnToken| Some(token.row.serial.as_str()) == call.params.non_empty("serial");
     let chosen = tokens
         .iter()
         .copied()
-        .find(is_chosen)
+        .find(is_selected)
         .filter(|token| challenge.is_some() || !token.needs_challenge());
     let preferred = tokens.first().copied().filter(|token| chosen.is_none() && token.needs_challenge());
     // A single input field accepts codes from any of the user's apps and hardware tokens.
@@ -73,12 +73,12 @@ fn page(
         code_tokens =
             chosen.or(tokens.first().copied().filter(|_| preferred.is_none())).into_iter().collect();
     }
-    let generic_form = |requested| FactorForm {
+    let generic_form = |factor_input| FactorForm {
         address: String::new(),
         serial: String::new(),
         transaction: String::new(),
         name: String::new(),
-        input: requested,
+        input: factor_input,
         pin: None,
         error: None,
         completes_enrollment: false,
@@ -86,12 +86,12 @@ fn page(
     let form = match code_tokens.as_slice() {
         [] => portal.account.is_verified_upstream.then(|| generic_form(FactorInput::Text)),
         [only] => Some(portal.factor_form(call, only, challenge, None)),
-        several => Some(generic_form(FactorInput::Code(second_factor::handler::common_digits(several)))),
+        several => Some(generic_form(FactorInput::Code(second_factor::handler::common_otp_length(several)))),
     };
     tokens.retain(|token| {
         !code_tokens.iter().chain(&preferred).any(|listed| listed.row.serial == token.row.serial)
     });
-    let page = SecondStep {
+    let page = MfaStep {
         name: portal.name(),
         is_step_up: portal.account.stage == SessionStage::Complete,
         address: &address,

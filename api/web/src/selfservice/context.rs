@@ -38,7 +38,7 @@ impl PortalContext {
     }
 
     /// Fails unless the user recently verified a second factor. Call it before showing a form, to avoid losing input.
-    pub(super) fn require_fresh_factor(&self) -> Result<(), Failure> {
+    pub(super) fn require_recent_mfa(&self) -> Result<(), Failure> {
         if self.account.needs_step_up { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
     }
 
@@ -136,12 +136,12 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
 
 pub(super) fn next_url(call: &Call) -> &str {
     // If the session expired during sign-in, `next` may point to a sign-in step. Never redirect back to one.
-    let is_step = |address: &str| {
+    let is_sign_in_url = |address: &str| {
         ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
             .iter()
             .any(|step| address.starts_with(step))
     };
     call.page_request.safe_redirect_target(
-        call.params.text("next").filter(|address| !is_step(address)).unwrap_or_default(),
+        call.params.text("next").filter(|address| !is_sign_in_url(address)).unwrap_or_default(),
     )
 }

@@ -7,7 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, plain_page, see_other};
 
 /// A relaxed CSP, because the app uses inline styles and scripts.
-const POLICY: HeaderValue = HeaderValue::from_static("frame-ancestors 'none'");
+const CSP: HeaderValue = HeaderValue::from_static("frame-ancestors 'none'");
 
 /// The app has a separate build for each language.
 pub(crate) const PATHS: [&str; 4] =
@@ -27,13 +27,14 @@ pub(crate) async fn file(call: Call) -> Result<Reply, Failure> {
     let Some(directory) = call.shared.settings.selfservice_dir.as_ref().filter(|_| is_safe_path) else {
         return missing();
     };
-    let custom = directory.join("custom-assets");
-    let overrides =
-        name.strip_prefix("assets/").map(|asset| [custom.join(language).join(asset), custom.join(asset)]);
+    let custom_dir = directory.join("custom-assets");
+    let overrides = name
+        .strip_prefix("assets/")
+        .map(|asset| [custom_dir.join(language).join(asset), custom_dir.join(asset)]);
     for path in overrides.into_iter().flatten().chain([directory.join(language).join(name)]) {
         if let Ok(content) = tokio::fs::read(path).await {
             return Ok(Reply::new(HeaderValue::from_static(media_type(name)), content)
-                .header(CONTENT_SECURITY_POLICY, POLICY));
+                .header(CONTENT_SECURITY_POLICY, CSP));
         }
     }
     missing()

@@ -116,7 +116,7 @@ pub(crate) async fn setup_page(
         }
     }
     let Some(url) = url else { return continue_setup(call, &portal, token, "ask").await };
-    let (image, key) = (svg_uri(url), token::grouped_secret(url));
+    let (image, key) = (svg_uri(url), token::format_secret(url));
     let page = ScanPage {
         image: &image,
         url,

@@ -35,7 +35,7 @@ use crate::args::{Args, Baseline};
 use crate::plan::Plan;
 use crate::report::Report;
 use crate::setup::TokenPool;
-use crate::stats::{GapMeter, Stats};
+use crate::stats::{GapTracker, Stats};
 use crate::worker::{Schedule, Worker};
 
 fn main() -> ExitCode {
@@ -115,7 +115,7 @@ async fn run_clients(
     let start = warmup_start.checked_add(Duration::from_secs(args.warmup)).context("--warmup is too long")?;
     let end = start.checked_add(Duration::from_secs(args.seconds)).context("--seconds is too long")?;
     let schedule = Schedule { warmup_start, start, end };
-    let gap = Arc::new(GapMeter::default());
+    let gap = Arc::new(GapTracker::default());
     let mut workers = JoinSet::new();
     for (index, tokens) in plan::distribute(tokens, args.connections).into_iter().enumerate() {
         let plan = Plan::new(args.mode, tokens, window, u64::try_from(index)?);

@@ -181,18 +181,18 @@ impl Plan {
         self.tokens.get(step.token).map_or("", |token| token.login.as_str())
     }
 
-    fn mark_consumed(&mut self, step: &Step, count: StatsBucket) -> StatsBucket {
+    fn mark_consumed(&mut self, step: &Step, bucket: StatsBucket) -> StatsBucket {
         if let Some(token) = self.tokens.get_mut(step.token) {
             token.next_counter = token.next_counter.saturating_add(1);
             token.needs_resend = false;
         }
         self.last_accepted = Some((step.token, step.otp.clone()));
-        count
+        bucket
     }
 
-    fn finish_replay(&mut self, count: StatsBucket) -> StatsBucket {
+    fn finish_replay(&mut self, bucket: StatsBucket) -> StatsBucket {
         self.last_accepted = None;
-        count
+        bucket
     }
 
     /// Returns the next xorshift value (Marsaglia 2003). Wrong OTPs do not need a secure generator.

@@ -92,12 +92,12 @@ impl Stats {
 /// Tracks the longest gap between successes across all clients. Times are relative to the start of the
 /// measurement.
 #[derive(Debug, Default)]
-pub(crate) struct GapMeter {
+pub(crate) struct GapTracker {
     last_us: AtomicU64,
     longest_us: AtomicU64,
 }
 
-impl GapMeter {
+impl GapTracker {
     pub(crate) fn record_success(&self, at: Duration) {
         let at = microseconds(at);
         let before = self.last_us.fetch_max(at, Ordering::Relaxed);
@@ -131,7 +131,7 @@ mod tests {
             (vec![100, 200, 650, 900], 450),
             (vec![100, 300, 400], 600),
         ] {
-            let gap = GapMeter::default();
+            let gap = GapTracker::default();
             successes.iter().for_each(|at| gap.record_success(ms(*at)));
             assert_eq!(gap.finish(ms(1000)), ms(expected), "{successes:?}");
         }
@@ -139,7 +139,7 @@ mod tests {
 
     #[test]
     fn out_of_order_successes_do_not_create_a_gap() {
-        let gap = GapMeter::default();
+        let gap = GapTracker::default();
         [300, 100, 200, 600, 500].iter().for_each(|at| gap.record_success(ms(*at)));
         assert_eq!(gap.finish(ms(700)), ms(300));
     }

@@ -11,7 +11,7 @@ use crate::http_client::{Connection, Target};
 use crate::plan::{Outcome, Plan, RequestKind, StatsBucket, Step};
 use crate::radius_client::RadiusSocket;
 use crate::setup::REALM;
-use crate::stats::{GapMeter, Stats};
+use crate::stats::{GapTracker, Stats};
 
 /// Delay after a request without a verdict, to avoid hammering a dead node.
 const ERROR_BACKOFF: Duration = Duration::from_millis(20);
@@ -34,9 +34,9 @@ pub(crate) struct Worker {
     pub(crate) members: Vec<Member>,
     /// Index of the node that receives the next request.
     node: usize,
-    spread: NodeSelection,
+    node_selection: NodeSelection,
     plan: Plan,
-    gap: Arc<GapMeter>,
+    gap: Arc<GapTracker>,
     timeout: Duration,
     /// In open-loop mode: this client's request interval, and the offset of its first request.
     pace: Option<(Duration, Duration)>,
@@ -49,7 +49,7 @@ impl Worker {
         args: &Args,
         targets: Arc<[Target]>,
         plan: Plan,
-        gap: Arc<GapMeter>,
+        gap: Arc<GapTracker>,
     ) -> Self {
         Self {
             connections: targets.iter().map(|_| Connection::default()).collect(),
@@ -57,7 +57,7 @@ impl Worker {
             members: Vec::new(),
             node: index % targets.len().max(1),
             targets,
-            spread: args.spread,
+            node_selection: args.spread,
             plan,
             gap,
             timeout: Duration::from_secs(args.timeout),
@@ -96,7 +96,7 @@ impl Worker {
     fn target_node(&self, step: &Step) -> usize {
         let count = self.targets.len().max(1);
         // A replay must go to a different node, even if the client is pinned.
-        let use_other_node = step.kind == RequestKind::Replay && self.spread == NodeSelection::Client;
+        let use_other_node = step.kind == RequestKind::Replay && self.node_selection == NodeSelection::Client;
         self.node.saturating_add(usize::from(use_other_node)) % count
     }
 
@@ -119,7 +119,7 @@ impl Worker {
     }
 
     fn choose_next_node(&mut self, outcome: Outcome) {
-        let switch_node = match self.spread {
+        let switch_node = match self.node_selection {
             NodeSelection::Request => true,
             NodeSelection::Client => !matches!(outcome, Outcome::Verdict(_)),
         };
@@ -138,18 +138,18 @@ impl Worker {
     ) {
         let now = Instant::now();
         let count = self.plan.record(step, outcome);
-        let measured = now >= schedule.start && now <= schedule.end;
+        let is_measuring = now >= schedule.start && now <= schedule.end;
         let success = matches!(count, StatsBucket::Good | StatsBucket::Settled);
-        if measured && success {
+        if is_measuring && success {
             self.gap.record_success(now.saturating_duration_since(schedule.start));
         }
         match count {
-            StatsBucket::Good if measured => {
+            StatsBucket::Good if is_measuring => {
                 stats.record_expected_verdict(node, now.saturating_duration_since(since));
             }
             StatsBucket::Good if now > schedule.end => stats.late = stats.late.saturating_add(1),
-            StatsBucket::Settled if measured => stats.settled = stats.settled.saturating_add(1),
-            StatsBucket::Error if measured => stats.add_error(node),
+            StatsBucket::Settled if is_measuring => stats.settled = stats.settled.saturating_add(1),
+            StatsBucket::Error if is_measuring => stats.add_error(node),
             StatsBucket::Unexpected => {
                 let url = self.targets.get(node).map_or("", |target| target.url.as_str());
                 let login = self.plan.login(step);

@@ -232,17 +232,17 @@ impl Export {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let path = self.file.display();
         let file = File::create_new(&self.file).with_context(|| format!("cannot create {path}"))?;
-        let exported = async {
+        let export_result = async {
             let download =
                 if self.csv { client.audit_csv(&[]).await? } else { client.audit_trail(self.from).await? };
             save(download, file).await
         };
-        let exported = exported.await;
-        if exported.is_err() {
+        let export_result = export_result.await;
+        if export_result.is_err() {
             // Do not leave a truncated export behind.
             let _ = std::fs::remove_file(&self.file);
         }
-        let lines = exported?;
+        let lines = export_result?;
         let text = format!("{lines} lines written to {path}");
         output::result(format, &text, &serde_json::json!({ "lines": lines }))
     }

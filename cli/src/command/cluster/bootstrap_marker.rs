@@ -68,7 +68,7 @@ pub(super) struct Marker {
     /// Whether the marker existed according to the last response.
     exists: bool,
     /// When the marker was last found to belong to another machine.
-    foreign_seen_at: Option<Instant>,
+    conflict_seen_at: Option<Instant>,
 }
 
 /// A failed Kubernetes API request.
@@ -96,7 +96,7 @@ impl Marker {
             known_founder: None,
             first_attempt: None,
             exists: false,
-            foreign_seen_at: None,
+            conflict_seen_at: None,
         }
     }
 
@@ -110,7 +110,7 @@ impl Marker {
     /// # Errors
     /// Returns the reason if a cluster may already exist.
     pub(super) async fn claim(&mut self) -> Result<(), String> {
-        if self.foreign_seen_at.is_some_and(|seen| seen.elapsed() < RECHECK_INTERVAL) {
+        if self.conflict_seen_at.is_some_and(|seen| seen.elapsed() < RECHECK_INTERVAL) {
             return Err(recovery_message(Some(&self.name)));
         }
         let started = *self.first_attempt.get_or_insert_with(Instant::now);
@@ -134,7 +134,7 @@ impl Marker {
         let problem = match (created, found) {
             (_, Ok(Some(marker))) if text_at(&marker, "/data/founder") == Some(&nonce) => return Ok(()),
             (_, Ok(Some(_))) | (Ok(_), Err(ApiError::Permanent(_))) => {
-                self.foreign_seen_at = Some(Instant::now());
+                self.conflict_seen_at = Some(Instant::now());
                 return Err(recovery_message(Some(&self.name)));
             }
             (Ok(_), Ok(None)) => return Err(format!("the ConfigMap {} was deleted concurrently", self.name)),
@@ -249,8 +249,8 @@ struct KubernetesApi {
 
 impl KubernetesApi {
     fn in_cluster() -> anyhow::Result<Self> {
-        let variable = |name: &str| std::env::var(name).context("not running in a Kubernetes pod");
-        let (host, port) = (variable("KUBERNETES_SERVICE_HOST")?, variable("KUBERNETES_SERVICE_PORT")?);
+        let env_var = |name: &str| std::env::var(name).context("not running in a Kubernetes pod");
+        let (host, port) = (env_var("KUBERNETES_SERVICE_HOST")?, env_var("KUBERNETES_SERVICE_PORT")?);
         let host = if host.contains(':') { format!("[{host}]") } else { host };
         Self::new(&format!("https://{host}:{port}"), Path::new(SERVICE_ACCOUNT_DIR))
     }
@@ -443,7 +443,7 @@ mod tests {
             assert!(marker.claim().await.unwrap_err().contains("a cluster already exists"), "{status}");
             // A known marker blocks the bootstrap even if it can no longer be read.
             *server.fault.lock().unwrap() = vec![("POST", status), ("GET", status)];
-            marker.foreign_seen_at = None;
+            marker.conflict_seen_at = None;
             assert!(marker.claim().await.is_err(), "{status}");
             // The marker does not block the machine that created it.
             *server.fault.lock().unwrap() = vec![("POST", status)];

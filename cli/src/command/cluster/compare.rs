@@ -12,15 +12,15 @@ pub(crate) struct Compare {}
 
 impl Compare {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
+        let admin = connection.connect().await?;
         // The server must respond before the client's own timeout expires.
         let limit = connection.timeout.saturating_sub(2).max(1);
-        let comparison = connected.client.compare_states(limit).await?;
+        let comparison = admin.client.compare_states(limit).await?;
         match connection.format() {
             Format::Json => output::json(&comparison)?,
             Format::Text => output::table(&["ID", "LOG INDEX", "DIGEST", "STATE"], rows(&comparison)),
         }
-        connected.finish()?;
+        admin.finish()?;
         ensure_equal(&comparison)
     }
 }

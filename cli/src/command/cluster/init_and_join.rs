@@ -101,14 +101,14 @@ impl Join {
 
 /// Fetches the cluster addresses of the reachable members from a server.
 async fn known_peers(connection: &Connection) -> anyhow::Result<Vec<String>> {
-    let connected = connection.connect().await.context(
+    let admin = connection.connect().await.context(
         "cannot find the cluster; pass --peer HOST:PORT, set `cluster.join` in the configuration, or \
          log in to one of its nodes",
     )?;
-    let status = connected.client.cluster_status().await?;
+    let status = admin.client.cluster_status().await?;
     let peers: Vec<String> =
         status.nodes.iter().filter(|node| node.reachable).map(|node| node.raft_addr.clone()).collect();
-    connected.finish()?;
+    admin.finish()?;
     anyhow::ensure!(!peers.is_empty(), "the server reports no reachable members");
     Ok(peers)
 }
@@ -125,7 +125,7 @@ async fn wait_until_ready(
     if seconds == 0 {
         return output::result(connection.format(), &pending, &json!({ "node": id, "ready": false }));
     }
-    let client = connection.anonymous_at(std::slice::from_ref(url))?;
+    let client = connection.anonymous_client(std::slice::from_ref(url))?;
     let action = format!("node {id} to start");
     let waiting = progress::wait(&action, Duration::from_secs(seconds), async || {
         if let Some(reason) = start_request::refusal(&config.node.data_dir) {

@@ -68,24 +68,24 @@ fn next_steps(node: u64) -> String {
 
 impl Token {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let token = connected.client.cluster_token(None, self.lifetime).await?;
+        let admin = connection.connect().await?;
+        let token = admin.client.cluster_token(None, self.lifetime).await?;
         show(&token, connection.format())?;
-        connected.finish()
+        admin.finish()
     }
 }
 
 impl Replace {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let token = connected.client.cluster_token(Some(self.old), Some(self.lifetime)).await?;
+        let admin = connection.connect().await?;
+        let token = admin.client.cluster_token(Some(self.old), Some(self.lifetime)).await?;
         show(&token, connection.format())?;
         if !self.no_wait && connection.format() == Format::Text {
             let limit = Duration::from_secs(self.lifetime);
-            let done = wait_for_replacement(&connected.client, self.old, token.node, limit).await?;
+            let done = wait_for_replacement(&admin.client, self.old, token.node, limit).await?;
             output::line(&done);
         }
-        connected.finish()
+        admin.finish()
     }
 }
 

@@ -69,12 +69,12 @@ pub(super) fn quorum_summary(status: &ClusterStatus) -> String {
         Some(0) => "one more failure loses quorum".to_owned(),
         Some(number) => format!("{number} more can fail without losing quorum"),
     };
-    let even = if voters % 2 == 0 && voters > 0 {
+    let even_count_note = if voters % 2 == 0 && voters > 0 {
         format!(" (an even number of voters tolerates no more failures than {})", voters - 1)
     } else {
         String::new()
     };
-    format!("{reachable} of {voters} {noun} reachable; {tolerance}{even}")
+    format!("{reachable} of {voters} {noun} reachable; {tolerance}{even_count_note}")
 }
 
 #[cfg(test)]

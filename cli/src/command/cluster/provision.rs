@@ -26,9 +26,9 @@ use crate::output;
 /// Pause between attempts to find the cluster.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Lifetime of the join token. It is long because the server may start late, for example after an image pull.
-const TOKEN_SECONDS: u64 = 86_400;
+const TOKEN_TTL_SECONDS: u64 = 86_400;
 /// Request timeout in seconds. Kept short so that a node can restart quickly while the rest of the cluster is down.
-const REQUEST_SECONDS: u64 = 3;
+const REQUEST_TIMEOUT_SECONDS: u64 = 3;
 
 #[derive(Args, Debug)]
 pub(crate) struct Provision {
@@ -80,9 +80,9 @@ impl Provision {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
         let mut machine = Machine::read(self)?;
         let connection =
-            Connection { timeout: connection.timeout.min(REQUEST_SECONDS), ..connection.clone() };
+            Connection { timeout: connection.timeout.min(REQUEST_TIMEOUT_SECONDS), ..connection.clone() };
         let mut mark = self.mark.as_deref().map(|name| Marker::new(name, machine.sibling_path("founder")));
-        let existing_id = machine.known_id()?;
+        let existing_id = machine.saved_id()?;
         if let (Some(_), Some(mark)) = (existing_id, &mark) {
             mark.delete_nonce()?;
         }
@@ -212,7 +212,7 @@ impl Machine {
     }
 
     /// Returns the node ID if the data directory belongs to a cluster member.
-    fn known_id(&self) -> anyhow::Result<Option<u64>> {
+    fn saved_id(&self) -> anyhow::Result<Option<u64>> {
         let data = &self.config.node.data_dir;
         if !start_request::is_admitted(data) {
             return Ok(None);
@@ -297,11 +297,11 @@ fn remove_directory(path: &Path) -> anyhow::Result<()> {
 
 /// Requests a node ID and join token. A machine that has lost its data replaces its former node.
 async fn request_invitation(connection: &Connection, advertise: &str) -> anyhow::Result<Invitation> {
-    let connected = connection.connect().await?;
-    let status = connected.client.cluster_status().await?;
+    let admin = connection.connect().await?;
+    let status = admin.client.cluster_status().await?;
     let previous = status.nodes.iter().find(|node| node.raft_addr == advertise);
     let previous = previous.and_then(|node| node.id.parse().ok());
-    let token = connected.client.cluster_token(previous, Some(TOKEN_SECONDS)).await?;
+    let token = admin.client.cluster_token(previous, Some(TOKEN_TTL_SECONDS)).await?;
     let peers = status.nodes.iter().filter(|node| node.reachable && node.raft_addr != advertise);
     Ok(Invitation { token, peers: peers.map(|node| node.raft_addr.clone()).collect() })
 }
@@ -310,8 +310,8 @@ async fn request_invitation(connection: &Connection, advertise: &str) -> anyhow:
 /// be a member.
 async fn is_removed(connection: &Connection, id: u64) -> bool {
     let status = async {
-        let connected = connection.connect().await?;
-        Ok::<ClusterStatus, anyhow::Error>(connected.client.cluster_status().await?)
+        let admin = connection.connect().await?;
+        Ok::<ClusterStatus, anyhow::Error>(admin.client.cluster_status().await?)
     };
     match status.await {
         Ok(status) => {

@@ -67,13 +67,13 @@ pub(super) async fn retry_until_leader<T>(
 
 impl Remove {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+        let admin = connection.connect().await?;
+        let client = &admin.client;
         self.confirmation.confirm(&removal_prompt(self.node))?;
         retry_until_leader(async || client.cluster_remove(self.node).await).await?;
         let final_status = wait_for_removal(client, self.node, Duration::from_secs(self.wait)).await?;
         report(connection, self.node, &final_status)?;
-        connected.finish()
+        admin.finish()
     }
 }
 
@@ -86,19 +86,19 @@ impl Leave {
             )
             .into());
         };
-        let connected = connection.connect().await?;
-        let before = connected.client.cluster_status().await?;
+        let admin = connection.connect().await?;
+        let before = admin.client.cluster_status().await?;
         let own_id = before.node.context("the server did not report its node ID")?;
         self.confirmation.confirm(&removal_prompt(own_id))?;
         let own_id = own_id.to_string();
         let others = before.nodes.iter().filter(|node| node.id != own_id && node.reachable);
         let others: Vec<String> =
             others.map(|node| node.api_url.clone()).filter(|url| !url.is_empty()).collect();
-        let node = retry_until_leader(async || connected.client.cluster_leave().await).await?;
-        let others = connection.with_session(&others, connected.client.session())?;
+        let node = retry_until_leader(async || admin.client.cluster_leave().await).await?;
+        let others = connection.with_session(&others, admin.client.session())?;
         let final_status = wait_for_removal(&others, node, Duration::from_secs(self.wait)).await?;
         report(connection, node, &final_status)?;
-        connected.finish()
+        admin.finish()
     }
 }
 
@@ -140,8 +140,8 @@ pub(super) async fn wait_for_removal(
 
 impl TransferLeadership {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+        let admin = connection.connect().await?;
+        let client = &admin.client;
         let target = match self.node {
             Some(node) => node,
             None => best_successor(&client.cluster_status().await?)?,
@@ -151,7 +151,7 @@ impl TransferLeadership {
         let text = format!("node {target} became leader after {milliseconds} ms");
         let value = json!({ "leader": target, "milliseconds": milliseconds });
         output::result(connection.format(), &text, &value)?;
-        connected.finish()
+        admin.finish()
     }
 }
 

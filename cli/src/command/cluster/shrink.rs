@@ -42,29 +42,29 @@ impl Shrink {
             let text = "no previous configuration or CA found, so no cluster exists yet; no nodes removed";
             return print_unchanged(connection, text);
         }
-        let (connected, mut status) = match self.fetch_status(connection).await {
+        let (admin, mut status) = match self.fetch_status(connection).await {
             Err(error) if exit::code(&error) == exit::UNREACHABLE => {
                 return self.handle_unreachable(connection, error);
             }
             found => found?,
         };
         let mut removed = Vec::new();
-        let surplus = members_to_remove(&status, &self.keep)?;
-        if !surplus.is_empty() {
-            let ids: Vec<&str> = surplus.iter().map(|node| node.id.as_str()).collect();
+        let to_remove = members_to_remove(&status, &self.keep)?;
+        if !to_remove.is_empty() {
+            let ids: Vec<&str> = to_remove.iter().map(|node| node.id.as_str()).collect();
             self.confirmation.confirm(&format!("Permanently remove these nodes: {}?", ids.join(", ")))?;
         }
-        for node in surplus {
+        for node in to_remove {
             let id: u64 = node.id.parse()?;
-            let session = connected.client.session();
+            let session = admin.client.session();
             if node.reachable && !node.api_url.is_empty() {
                 // Ask the node itself to leave, so that it drains its clients first.
                 let node_client = connection.with_session(&[node.api_url], session)?;
                 retry_until_leader(async || node_client.cluster_leave().await).await?;
             } else {
-                retry_until_leader(async || connected.client.cluster_remove(id).await).await?;
+                retry_until_leader(async || admin.client.cluster_remove(id).await).await?;
             }
-            status = wait_for_removal(&connected.client, id, Duration::from_secs(self.wait)).await?;
+            status = wait_for_removal(&admin.client, id, Duration::from_secs(self.wait)).await?;
             removed.push(id);
         }
         let text = match removed.as_slice() {
@@ -74,7 +74,7 @@ impl Shrink {
         };
         let value = json!({ "removed": removed, "tolerates": status.tolerates });
         output::result(connection.format(), &format!("{text}; {}", quorum_summary(&status)), &value)?;
-        connected.finish()
+        admin.finish()
     }
 
     /// Returns true if the cluster has not been installed yet.
@@ -94,9 +94,9 @@ impl Shrink {
         let deadline = Instant::now() + UNREACHABLE_TIMEOUT.min(Duration::from_secs(self.wait));
         loop {
             let found = async {
-                let connected = connection.connect().await?;
-                let status = connected.client.cluster_status().await?;
-                anyhow::Ok((connected, status))
+                let admin = connection.connect().await?;
+                let status = admin.client.cluster_status().await?;
+                anyhow::Ok((admin, status))
             };
             match found.await {
                 Err(error)
@@ -142,10 +142,10 @@ fn print_unchanged(connection: &Connection, message: &str) -> anyhow::Result<()>
 fn members_to_remove(status: &ClusterStatus, keep: &[String]) -> anyhow::Result<Vec<NodeStatus>> {
     let (kept, mut others): (Vec<_>, Vec<_>) =
         status.nodes.iter().cloned().partition(|node| keep.contains(&node.raft_addr));
-    let voting = kept.iter().filter(|node| node.voter && node.reachable).count();
+    let live_voters = kept.iter().filter(|node| node.voter && node.reachable).count();
     ensure!(
-        others.is_empty() || voting * 2 > kept.len(),
-        "no nodes removed: only {voting} of the {} members to keep are reachable voters, which is not \
+        others.is_empty() || live_voters * 2 > kept.len(),
+        "no nodes removed: only {live_voters} of the {} members to keep are reachable voters, which is not \
          a quorum",
         kept.len()
     );

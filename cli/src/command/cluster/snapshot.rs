@@ -26,8 +26,8 @@ pub(crate) struct Snapshot {
 
 impl Snapshot {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+        let admin = connection.connect().await?;
+        let client = &admin.client;
         let before = client.cluster_status().await?;
         let requests = client.cluster_snapshot(self.node).await?;
         let targets: BTreeMap<String, i64> = requests
@@ -60,7 +60,7 @@ impl Snapshot {
             .into_iter()
             .filter_map(|requests| Some(format!("node {}: {}", requests.node, requests.problem?)))
             .collect();
-        connected.finish()?;
+        admin.finish()?;
         anyhow::ensure!(failed.is_empty(), "the snapshot failed on some nodes: {}", failed.join("; "));
         Ok(())
     }

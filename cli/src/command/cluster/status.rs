@@ -35,7 +35,7 @@ const COLUMNS: [(&str, bool); 12] = [
 ];
 
 /// Drops the columns that appear only in wide output.
-fn narrow<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
+fn compact_row<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
     cells
         .into_iter()
         .zip(COLUMNS)
@@ -46,17 +46,17 @@ fn narrow<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
 
 impl Status {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
-        let ClusterReport { status, warnings, zones, .. } = connected.client.cluster_report().await?;
+        let admin = connection.connect().await?;
+        let ClusterReport { status, warnings, zones, .. } = admin.client.cluster_report().await?;
         match connection.format() {
             Format::Json => output::json(&summary(&status, &warnings, &zones))?,
             Format::Text => {
                 let is_wide = self.wide || output::is_wide();
                 let head = COLUMNS.map(|(name, _)| name);
-                let mut head = if is_wide { head.to_vec() } else { narrow(head) };
+                let mut head = if is_wide { head.to_vec() } else { compact_row(head) };
                 head.extend((!zones.is_empty()).then_some("ZONE"));
                 let rows = status.nodes.iter().map(|node| {
-                    let mut cells = if is_wide { row(node) } else { narrow(row(node)) };
+                    let mut cells = if is_wide { row(node) } else { compact_row(row(node)) };
                     cells.extend(zones.get(&node.id).cloned());
                     cells.resize(head.len(), "-".to_owned());
                     cells
@@ -69,7 +69,7 @@ impl Status {
                 }
             }
         }
-        connected.finish()
+        admin.finish()
     }
 }
 
@@ -198,7 +198,7 @@ mod tests {
         assert_eq!(keys, expected);
         assert_eq!((json["id"].as_u64(), json["term"].as_i64()), (Some(2), Some(3)));
         assert_eq!(row(&node), ["2", "leader", "yes", "3", "40", "-", "-", "-", "0.1.0", "-", "-", "yes"]);
-        assert_eq!(narrow(row(&node)), ["2", "leader", "yes", "-", "0.1.0", "-", "yes"]);
+        assert_eq!(compact_row(row(&node)), ["2", "leader", "yes", "-", "0.1.0", "-", "yes"]);
         let offline_node = NodeStatus { reachable: false, ..node };
         assert_eq!(row(&offline_node)[3..5], ["-", "-"]);
     }

@@ -51,7 +51,7 @@ struct State {
     demo: Option<DemoSeeds>,
 }
 
-pub(super) struct Directory {
+pub(super) struct DevDir {
     path: PathBuf,
     state: State,
 }
@@ -80,7 +80,7 @@ fn threads_per_node(processors: usize, nodes: u16) -> usize {
     processors.div_ceil(usize::from(nodes.max(1)))
 }
 
-impl Directory {
+impl DevDir {
     /// Loads the directory's settings, or chooses them for a new directory. Nothing is written yet, so that the user
     /// can retry with different settings if startup fails.
     pub(super) fn plan(path: &Path, options: Options) -> anyhow::Result<Self> {
@@ -115,7 +115,7 @@ impl Directory {
         if !key.exists() {
             ClusterKeys::generate()?.create(&key)?;
         }
-        self.write_missing("admin-password", &self.state.admin_password)?;
+        self.write_if_missing("admin-password", &self.state.admin_password)?;
         let (ca_file, ca_key_file) = (self.path.join("ca.pem"), self.path.join("ca-key.pem"));
         if !ca_file.exists() {
             tls::new_ca(&self.state.cluster_id)?.create(&ca_file, &ca_key_file)?;
@@ -140,7 +140,7 @@ impl Directory {
         Ok(())
     }
 
-    fn write_missing(&self, name: &str, content: &str) -> anyhow::Result<()> {
+    fn write_if_missing(&self, name: &str, content: &str) -> anyhow::Result<()> {
         let path = self.path.join(name);
         if path.exists() { Ok(()) } else { Ok(file::create_secret(&path, content.as_bytes())?) }
     }
@@ -304,14 +304,13 @@ impl State {
 
 fn random_password() -> anyhow::Result<String> {
     let bytes: [u8; 16] = entropy::bytes()?;
-    let character = |byte: &u8| {
-        PASSWORD_ALPHABET.get(usize::from(byte % 32)).map_or('a', |character| char::from(*character))
-    };
-    Ok(bytes.iter().map(character).collect())
+    let to_char =
+        |byte: &u8| PASSWORD_ALPHABET.get(usize::from(byte % 32)).map_or('a', |to_char| char::from(*to_char));
+    Ok(bytes.iter().map(to_char).collect())
 }
 
 /// A node's entry in `cluster.json`.
-fn node_entry(directory: &Directory, id: u16, pid: u32) -> serde_json::Value {
+fn node_entry(directory: &DevDir, id: u16, pid: u32) -> serde_json::Value {
     let layout = directory.node(id);
     json!({
         "id": id,
@@ -329,15 +328,15 @@ mod tests {
 
     use super::*;
 
-    fn prepare_dir(path: &Path, options: Options) -> anyhow::Result<Directory> {
-        Directory::plan(path, options)?.prepare()
+    fn prepare_dir(path: &Path, options: Options) -> anyhow::Result<DevDir> {
+        DevDir::plan(path, options)?.prepare()
     }
 
     #[test]
     fn processors_are_split_with_at_least_one_thread_per_node() {
-        let shares =
+        let thread_counts =
             [(2, 1), (2, 3), (8, 3), (1, 5)].map(|(processors, nodes)| threads_per_node(processors, nodes));
-        assert_eq!(shares, [2, 1, 3, 1]);
+        assert_eq!(thread_counts, [2, 1, 3, 1]);
     }
 
     fn options() -> Options {

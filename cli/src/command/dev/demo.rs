@@ -9,7 +9,7 @@ use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_node::entropy;
 
-use super::data_dir::{ADMIN, DemoSeeds, Directory};
+use super::data_dir::{ADMIN, DemoSeeds, DevDir};
 
 const REALM: &str = "demo";
 const RESOLVER: &str = "demo";
@@ -35,7 +35,7 @@ pub(super) struct ExampleLogin {
 }
 
 /// Creates the demo data if it is missing, and computes the next OTP of the HOTP token.
-pub(super) async fn set_up(client: &Client, directory: &mut Directory) -> anyhow::Result<ExampleLogin> {
+pub(super) async fn set_up(client: &Client, directory: &mut DevDir) -> anyhow::Result<ExampleLogin> {
     client.login(ADMIN, directory.admin_password()).await?;
     let demo = match directory.demo() {
         Some(demo) => demo.clone(),
@@ -55,7 +55,7 @@ pub(super) async fn set_up(client: &Client, directory: &mut Directory) -> anyhow
     Ok(ExampleLogin { otp, next: format!("oathtool --hotp -c {} {}", counter + 1, demo.hotp_seed) })
 }
 
-async fn enroll(client: &Client, directory: &Directory) -> anyhow::Result<DemoSeeds> {
+async fn enroll(client: &Client, directory: &DevDir) -> anyhow::Result<DemoSeeds> {
     let users = directory.path().join("users");
     if !users.exists() {
         fs::write(&users, USERS)?;
@@ -93,18 +93,18 @@ async fn enroll(client: &Client, directory: &Directory) -> anyhow::Result<DemoSe
 
 impl ExampleLogin {
     /// Returns three example commands: log in, replay the OTP on another node, and show the token.
-    pub(super) fn curl_lines(&self, directory: &Directory) -> [String; 3] {
+    pub(super) fn curl_lines(&self, directory: &DevDir) -> [String; 3] {
         let first = directory.node(*directory.ids().start()).url;
         let last = directory.node(*directory.ids().end()).url;
         let otp = &self.otp;
-        let jar = shell_quote(&directory.path().join("cookies.txt").display().to_string());
+        let cookie_jar = shell_quote(&directory.path().join("cookies.txt").display().to_string());
         let password = shell_quote(&format!("password={}", directory.admin_password()));
         [
             format!("curl -s {first}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
             format!("curl -s {last}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
             format!(
-                "curl -s -o /dev/null -c {jar} {first}/admin/login -d username={ADMIN} --data-urlencode {password} \
-                 && curl -s -b {jar} '{first}/admin/show?serial={HOTP_SERIAL}'"
+                "curl -s -o /dev/null -c {cookie_jar} {first}/admin/login -d username={ADMIN} --data-urlencode {password} \
+                 && curl -s -b {cookie_jar} '{first}/admin/show?serial={HOTP_SERIAL}'"
             ),
         ]
     }

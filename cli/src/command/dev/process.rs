@@ -13,7 +13,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::data_dir::Directory;
+use super::data_dir::DevDir;
 
 /// How long a node may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -28,7 +28,7 @@ pub(super) struct Children {
 
 impl Children {
     /// Starts a server process for each node.
-    pub(super) fn start(directory: &Directory) -> anyhow::Result<Self> {
+    pub(super) fn start(directory: &DevDir) -> anyhow::Result<Self> {
         let stop = watch::Sender::new(false);
         let (exit_tx, exits) = mpsc::channel(16);
         let mut children = Self { pids: Vec::new(), exits, stop, tasks: JoinSet::new() };
@@ -78,7 +78,7 @@ impl Children {
 const INHERITED_VARIABLES: [&str; 2] =
     ["TESSERA_HTTP_DISABLED_CONTROLLERS", "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"];
 
-fn spawn(directory: &Directory, id: u16) -> anyhow::Result<Child> {
+fn spawn(directory: &DevDir, id: u16) -> anyhow::Result<Child> {
     let layout = directory.node(id);
     let log = OpenOptions::new().create(true).append(true).open(&layout.log)?;
     let mut command = Command::new(std::env::current_exe()?);
@@ -103,12 +103,12 @@ fn spawn(directory: &Directory, id: u16) -> anyhow::Result<Child> {
 }
 
 /// Returns the exit status if the child exits on its own, or `None` after stopping it on request.
-async fn supervise(mut child: Child, mut stopping: watch::Receiver<bool>) -> Option<ExitStatus> {
+async fn supervise(mut child: Child, mut shutdown: watch::Receiver<bool>) -> Option<ExitStatus> {
     // Take stdin first. Otherwise `Child::wait` would close it, which makes the node stop.
     let input = child.stdin.take();
     tokio::select! {
         status = child.wait() => return status.ok(),
-        _ = stopping.wait_for(|stop| *stop) => drop(input),
+        _ = shutdown.wait_for(|stop| *stop) => drop(input),
     }
     if timeout(STOP_TIMEOUT, child.wait()).await.is_err() {
         // The child may have exited in the meantime.

@@ -182,11 +182,14 @@ impl Add {
         let value = match self.flag(field) {
             Some((_, Some(given))) => given.clone(),
             _ if is_set || field.is_advanced => return Ok(()),
-            None if is_required => prompt::ask_field(field, &format!("--set {}=…", field.key), "")?,
-            Some((flag, None)) if is_required => prompt::ask_field(field, flag, "")?,
+            None if is_required => prompt::prompt_field(field, &format!("--set {}=…", field.key), "")?,
+            Some((flag, None)) if is_required => prompt::prompt_field(field, flag, "")?,
             Some((flag, None)) if !exists && prompt::is_interactive() => {
-                match prompt::ask_field(field, flag, if default.is_empty() { prompt::NONE } else { default })?
-                {
+                match prompt::prompt_field(
+                    field,
+                    flag,
+                    if default.is_empty() { prompt::NONE } else { default },
+                )? {
                     answer if answer == prompt::NONE => return Ok(()),
                     answer => answer,
                 }

@@ -214,7 +214,7 @@ impl Add {
                 (Some((_, Some(given), _)), ..) => given.clone(),
                 // A full connection URL makes the individual settings unnecessary.
                 (Some(_), ..) if all.contains_key("Connect") && field.key != "Table" => String::new(),
-                (Some((flag, None, suggestion)), ..) => prompt::ask_field(field, flag, suggestion)?,
+                (Some((flag, None, suggestion)), ..) => prompt::prompt_field(field, flag, suggestion)?,
                 (None, Some(path), _) if field.role == Some(Role::CaCertificate) => prompt::read_text(path)?,
                 (None, _, Some(path)) if field.key == "content" && self.in_cluster => {
                     prompt::read_text(path)?

@@ -67,7 +67,7 @@ where
             Err(problem) => failed.push((String::new(), problem.to_string())),
         }
         if show_progress {
-            output::progress(&output::bar(done, total));
+            output::progress(&output::progress_bar(done, total));
         }
     }
     if show_progress {
@@ -99,7 +99,7 @@ pub(super) fn tokens(number: usize) -> String {
 }
 
 /// Prints how many tokens were changed.
-pub(super) fn print_changed(format: Format, done: &str, changed: u64) -> anyhow::Result<()> {
-    let text = format!("{} {done}", tokens(usize::try_from(changed)?));
-    output::result(format, &text, &json!({ done: changed }))
+pub(super) fn print_changed(format: Format, verb: &str, changed: u64) -> anyhow::Result<()> {
+    let text = format!("{} {verb}", tokens(usize::try_from(changed)?));
+    output::result(format, &text, &json!({ verb: changed }))
 }

@@ -248,12 +248,12 @@ impl Import {
             output::table(head.get(..columns).unwrap_or(head), rows);
             output::line("");
         }
-        let with_reason = || progress.rows.iter().filter(|row| !row.reason.is_empty());
-        for ImportRow { line, serial, outcome, reason } in with_reason().take(LISTED_MAX) {
+        let problem_rows = || progress.rows.iter().filter(|row| !row.reason.is_empty());
+        for ImportRow { line, serial, outcome, reason } in problem_rows().take(LISTED_MAX) {
             let serial = if serial.is_empty() { String::new() } else { format!(" {serial}") };
             output::line(&format!("line {line}{serial}: {outcome}: {reason}"));
         }
-        let hidden = with_reason().count().saturating_sub(LISTED_MAX);
+        let hidden = problem_rows().count().saturating_sub(LISTED_MAX);
         if hidden > 0 {
             output::line(&format!("and {hidden} more; use --report FILE for the full list"));
         }
@@ -282,7 +282,7 @@ async fn send(
         let mut on_line = |line| {
             progress.record(line);
             if show_progress {
-                output::progress(&output::bar(progress.done, progress.total));
+                output::progress(&output::progress_bar(progress.done, progress.total));
             }
         };
         let result = client.import_tokens(&parameters, name, content, &mut on_line).await;

@@ -119,18 +119,18 @@ impl TypeOptions {
     /// Returns the options as API parameters.
     fn parameters(self, token_type: &str) -> Vec<(String, String)> {
         let is_ocra = token_type.eq_ignore_ascii_case("ocra2");
-        let present = |is_set: bool| is_set.then(|| "1".to_owned());
+        let flag_value = |is_set: bool| is_set.then(|| "1".to_owned());
         let all = [
             ("timeStep", self.time_step.map(|step| step.to_string())),
             (if is_ocra { "ocrapin" } else { "otppin" }, self.device_pin),
-            ("onetime", present(self.once)),
+            ("onetime", flag_value(self.once)),
             ("public_uid", self.public_uid),
             ("forward.serial", self.forward_to),
             ("yubico.tokenid", self.yubico_id),
             ("phone", self.phone),
             ("email_address", self.email),
             ("ocrasuite", self.suite),
-            ("sharedsecret", present(self.shared_secret)),
+            ("sharedsecret", flag_value(self.shared_secret)),
             ("activationcode", self.activation_code),
             ("message", self.message),
         ];
@@ -222,13 +222,13 @@ fn parameter(text: &str) -> Result<(String, String), &'static str> {
 /// Selects the type-specific response fields to print: strings, code lists and the browser's registration
 /// request.
 fn extra_fields(detail: &Map<String, Value>) -> Map<String, Value> {
-    let is_printed = |name: &str, value: &Value| match value {
+    let should_print = |name: &str, value: &Value| match value {
         Value::String(text) => name != "serial" && !text.is_empty(),
         Value::Array(_) => true,
         Value::Object(_) => name == "registerrequest",
         Value::Null | Value::Bool(_) | Value::Number(_) => false,
     };
-    let fields = detail.iter().filter(|(name, value)| is_printed(name, value));
+    let fields = detail.iter().filter(|(name, value)| should_print(name, value));
     fields.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 

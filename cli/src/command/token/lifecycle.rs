@@ -153,9 +153,9 @@ impl Selection {
 
     async fn list_and_apply(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
         let serials = self.list(client, change).await?;
-        let blocked = self.blocked_user(change);
+        let blocked_user = self.blocked_user(change);
         if serials.is_empty()
-            && let Some(user) = &blocked
+            && let Some(user) = &blocked_user
         {
             if change != Change::Unassign {
                 return self.run_directly(client, format, change).await;
@@ -176,7 +176,7 @@ impl Selection {
         if !self.yes && !confirm_change(&serials, change)? {
             anyhow::bail!("cancelled; nothing was changed");
         }
-        match &blocked {
+        match &blocked_user {
             Some(user) if change == Change::Unassign => end_sessions(client, user).await,
             Some(user) => {
                 let selection = TokenSelector { serial: None, user: Some(user.clone()) };

@@ -56,7 +56,7 @@ impl List {
                 realm::ensure_exists(client, format, name).await?;
             }
             if let Some(login) = &owner {
-                user::note_if_unknown(client, login, realm).await;
+                user::warn_if_unknown(client, login, realm).await;
             }
         }
         match format {

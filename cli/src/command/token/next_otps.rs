@@ -7,7 +7,7 @@ use tessera_client::{Client, ClientError};
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
-pub(crate) struct Otp {
+pub(crate) struct NextOtpsArgs {
     /// Serial number
     serial: String,
     /// Number of OTPs to show; a policy may set a lower limit
@@ -15,7 +15,7 @@ pub(crate) struct Otp {
     count: u32,
 }
 
-impl Otp {
+impl NextOtpsArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let values = match client.next_otps(&self.serial, self.count).await {
             Err(ClientError::Status { code: 404 }) => anyhow::bail!(

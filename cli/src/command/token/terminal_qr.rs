@@ -15,8 +15,8 @@ pub(super) fn lines(text: &str, width: usize) -> Option<Vec<String>> {
     let (size, side) = (code.width(), code.width() + 2 * QUIET_ZONE);
     let modules = code.to_colors();
     let is_dark = |x: usize, y: usize| {
-        let inside = |at: usize| at.checked_sub(QUIET_ZONE).filter(|at| *at < size);
-        let index = inside(x).zip(inside(y)).map(|(x, y)| y * size + x);
+        let module_index = |at: usize| at.checked_sub(QUIET_ZONE).filter(|at| *at < size);
+        let index = module_index(x).zip(module_index(y)).map(|(x, y)| y * size + x);
         index.and_then(|index| modules.get(index)) == Some(&Color::Dark)
     };
     let line = |y: usize| {

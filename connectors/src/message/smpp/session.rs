@@ -213,8 +213,8 @@ impl Session {
     async fn connect(settings: &Settings, account: &Account, bind: &mut u32) -> Result<Self, ProviderError> {
         let mut refusal = None;
         loop {
-            let connecting = TcpStream::connect((account.host.as_str(), account.port));
-            let mut stream = timeout(settings.connect_timeout, connecting)
+            let connect_future = TcpStream::connect((account.host.as_str(), account.port));
+            let mut stream = timeout(settings.connect_timeout, connect_future)
                 .await
                 .map_err(|_| ProviderError::Unavailable("connection timed out".to_owned()))?
                 .map_err(|error| ProviderError::Unavailable(error.to_string()))?;
@@ -284,13 +284,13 @@ async fn run_session(
     let (started, mut number, mut last_used, mut last_received) =
         (Instant::now(), 1, Instant::now(), Instant::now());
     let cooldown = loop {
-        let is_old = started.elapsed() >= SESSION_AGE_MAX;
-        if is_old && waiting.is_empty() {
+        let is_expired = started.elapsed() >= SESSION_AGE_MAX;
+        if is_expired && waiting.is_empty() {
             break COOLDOWN;
         }
         let mut next = [0];
         tokio::select! {
-            request = requests.recv(), if !is_old && waiting.len() < IN_FLIGHT_MAX => {
+            request = requests.recv(), if !is_expired && waiting.len() < IN_FLIGHT_MAX => {
                 let Some(Request { command: name, body, answer }) = request else { break Duration::ZERO };
                 number += 1;
                 last_used = Instant::now();
@@ -343,9 +343,9 @@ async fn reply(stream: &mut TcpStream, (command, _, number): PduHeader) -> bool 
 }
 
 /// Returns the sequence number and status if the PDU is a response.
-fn as_response((command, status, number): PduHeader) -> Option<(u32, u32)> {
+fn as_response((command, status, sequence): PduHeader) -> Option<(u32, u32)> {
     let is_unexpected = command == GENERIC_NACK && status == 0;
-    (command & RESPONSE != 0).then_some((number, if is_unexpected { u32::MAX } else { status }))
+    (command & RESPONSE != 0).then_some((sequence, if is_unexpected { u32::MAX } else { status }))
 }
 
 async fn write(stream: &mut TcpStream, bytes: &[u8]) -> bool {
@@ -363,8 +363,8 @@ async fn read(stream: &mut TcpStream) -> std::io::Result<PduHeader> {
     Ok(head)
 }
 
-fn pdu(command: u32, number: u32, body: &[u8]) -> Zeroizing<Vec<u8>> {
+fn pdu(command: u32, sequence: u32, body: &[u8]) -> Zeroizing<Vec<u8>> {
     let length = u32::try_from(HEADER_LEN + body.len()).unwrap_or(u32::MAX);
-    let head: Vec<u8> = [length, command, 0, number].into_iter().flat_map(u32::to_be_bytes).collect();
+    let head: Vec<u8> = [length, command, 0, sequence].into_iter().flat_map(u32::to_be_bytes).collect();
     [&head, body].concat().into()
 }

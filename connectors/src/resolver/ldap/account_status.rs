@@ -3,15 +3,15 @@
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
 
-pub(super) const FLAGS: &str = "userAccountControl";
+pub(super) const FLAGS_ATTR: &str = "userAccountControl";
 /// The account's expiry time, in units of 100 ns since 1601.
-pub(super) const EXPIRES: &str = "accountExpires";
+pub(super) const EXPIRES_ATTR: &str = "accountExpires";
 
 /// `ADS_UF_ACCOUNTDISABLE`.
 const DISABLED: i64 = 2;
 /// The `accountExpires` values that mean "never expires".
-const NEVER: [i64; 3] = [0, -1, i64::MAX];
-const UNITS_PER_MILLISECOND: u64 = 10_000;
+const NEVER_EXPIRES: [i64; 3] = [0, -1, i64::MAX];
+const TICKS_PER_MILLISECOND: u64 = 10_000;
 const MILLISECONDS_FROM_1601_TO_1970: u64 = 11_644_473_600_000;
 
 /// Derives the account status from `userAccountControl` and `accountExpires`.
@@ -22,10 +22,10 @@ pub(super) fn status(flags: Option<&str>, expires: Option<&str>) -> AccountStatu
     let number = |text: &str| text.trim().parse::<i64>().ok();
     let is_disabled = flags.is_some_and(|flags| number(flags).is_none_or(|flags| flags & DISABLED != 0));
     let expires_at = expires.and_then(|expires| match number(expires) {
-        Some(units) if NEVER.contains(&units) => None,
-        units => {
-            let units = units.and_then(|units| u64::try_from(units).ok()).unwrap_or_default();
-            Some(UnixMillis((units / UNITS_PER_MILLISECOND).saturating_sub(MILLISECONDS_FROM_1601_TO_1970)))
+        Some(ticks) if NEVER_EXPIRES.contains(&ticks) => None,
+        ticks => {
+            let ticks = ticks.and_then(|ticks| u64::try_from(ticks).ok()).unwrap_or_default();
+            Some(UnixMillis((ticks / TICKS_PER_MILLISECOND).saturating_sub(MILLISECONDS_FROM_1601_TO_1970)))
         }
     });
     AccountStatus { is_disabled, expires_at }

@@ -67,7 +67,7 @@ pub(super) struct LdapConfig {
 impl LdapConfig {
     pub(super) fn read(definition: &Definition<'_>) -> Result<Self, DefinitionError> {
         let login_attribute = definition.required("LOGINNAMEATTRIBUTE")?.to_owned();
-        let (connect_timeout, response_timeout) = timeouts(definition.text("TIMEOUT"))?;
+        let (connect_timeout, response_timeout) = parse_timeouts(definition.text("TIMEOUT"))?;
         let fields = attributes(definition.required("USERINFO")?)?;
         let (policy_fields, groups) = policy_attributes(definition.attributes(), &fields);
         let config = Self {
@@ -126,7 +126,7 @@ impl LdapConfig {
         let mut requested: Vec<String> = self.attributes.values().cloned().collect();
         requested.push(self.login_attribute.clone());
         if self.has_account_status {
-            requested.extend([account_status::FLAGS, account_status::EXPIRES].map(str::to_owned));
+            requested.extend([account_status::FLAGS_ATTR, account_status::EXPIRES_ATTR].map(str::to_owned));
         }
         match &self.uid {
             UidType::Dn => {}
@@ -168,8 +168,9 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
     for (parameter, filled) in
         [("LDAPFILTER", filters.for_login("login")), ("LDAPSEARCHFILTER", filters.for_list(""))]
     {
-        parse_filter(&filled)
-            .map_err(|()| DefinitionError::invalid(parameter, format!("{filled} is not a valid LDAP filter")))?;
+        parse_filter(&filled).map_err(|()| {
+            DefinitionError::invalid(parameter, format!("{filled} is not a valid LDAP filter"))
+        })?;
     }
     Ok(filters)
 }
@@ -179,7 +180,7 @@ fn attributes(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
     let mut map: BTreeMap<String, String> =
         serde_json::from_str(text).map_err(|_| DefinitionError::invalid("USERINFO", example))?;
     map.retain(|field, attribute| !field.is_empty() && !attribute.trim().is_empty());
-    if !map.values().all(|name| is_attribute(name)) {
+    if !map.values().all(|name| is_attribute_name(name)) {
         return Err(DefinitionError::invalid("USERINFO", "invalid LDAP attribute name"));
     }
     Ok(map)
@@ -189,20 +190,20 @@ fn attributes(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
 /// a field or an LDAP attribute, but never to a password.
 fn policy_attributes(names: &[Box<str>], fields: &BTreeMap<String, String>) -> (Vec<String>, Vec<String>) {
     let is_readable = |name: &str| {
-        is_attribute(name) && !SECRET_ATTRS.iter().any(|secret| name.eq_ignore_ascii_case(secret))
+        is_attribute_name(name) && !SECRET_ATTRS.iter().any(|secret| name.eq_ignore_ascii_case(secret))
     };
-    let own = names.iter().filter(|name| !fields.contains_key(&***name) && is_readable(name));
+    let unmapped = names.iter().filter(|name| !fields.contains_key(&***name) && is_readable(name));
     let is_group = |name: &str| fields.get(name).map_or(name, String::as_str).eq_ignore_ascii_case(MEMBER_OF);
     let groups = names.iter().filter(|name| is_group(name));
-    (own.map(ToString::to_string).collect(), groups.map(ToString::to_string).collect())
+    (unmapped.map(ToString::to_string).collect(), groups.map(ToString::to_string).collect())
 }
 
-fn is_attribute(name: &str) -> bool {
+fn is_attribute_name(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.;_".contains(&b))
 }
 
 /// Parses timeouts in seconds, given as `connect` or `connect;response`. Values of zero or less select `TIMEOUT_MAX`.
-fn timeouts(text: &str) -> Result<(Duration, Duration), DefinitionError> {
+fn parse_timeouts(text: &str) -> Result<(Duration, Duration), DefinitionError> {
     let parse = |part: &str| match part.trim() {
         "" => Some(TIMEOUT_MAX),
         part => {
@@ -235,7 +236,7 @@ mod tests {
             ("5;x", None),
             ("NaN", None),
         ] {
-            assert_eq!(timeouts(text).ok(), expected, "{text}");
+            assert_eq!(parse_timeouts(text).ok(), expected, "{text}");
         }
     }
 

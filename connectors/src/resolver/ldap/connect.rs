@@ -35,7 +35,7 @@ const PLACEHOLDER_HOST: &str = "address.invalid";
 ///
 /// Besides `invalidCredentials`, these are the codes for locked, expired or invalid accounts. If they counted as server
 /// failures, one bad account could lock out all users.
-const ACCOUNT_CODES: [u32; 9] = [8, 13, 19, 32, 34, 48, 49, 50, 53];
+const ACCOUNT_ERROR_CODES: [u32; 9] = [8, 13, 19, 32, 34, 48, 49, 50, 53];
 
 /// A connection and the result of its bind.
 pub(super) struct BoundConnection {
@@ -136,8 +136,8 @@ impl Connector {
         limit: Duration,
     ) -> Result<BoundConnection, ResolverFailure> {
         let server = Server::parse(uri)?;
-        let binding = self.try_server(&server, limit, |stream| self.bind_on_stream(stream, &server, login));
-        let ((ldap, result), endpoint) = binding.await?;
+        let attempt = self.try_server(&server, limit, |stream| self.bind_on_stream(stream, &server, login));
+        let ((ldap, result), endpoint) = attempt.await?;
         Ok(BoundConnection { ldap, result, endpoint })
     }
 
@@ -253,8 +253,8 @@ impl Connector {
         login: BindCredentials<'_>,
     ) -> Result<(Ldap, LdapResult), ResolverFailure> {
         let mut ldap = self.handshake(stream, server).await?;
-        let binding = ldap.simple_bind(login.dn, login.password.expose());
-        let result = binding.await.map_err(|error| to_failure(&error))?;
+        let bind = ldap.simple_bind(login.dn, login.password.expose());
+        let result = bind.await.map_err(|error| to_failure(&error))?;
         if is_account_result(&result) {
             Ok((ldap, result))
         } else {
@@ -269,8 +269,8 @@ impl Connector {
             .set_starttls(self.start_tls)
             .set_no_tls_verify(!self.verify_certificates)
             .set_std_stream(StdStream::Tcp(stream));
-        let by_address = server.address.and_then(|address| self.tls_by_address.get(&address));
-        if let Some(tls) = by_address.or(self.tls.as_ref()) {
+        let address_tls = server.address.and_then(|address| self.tls_by_address.get(&address));
+        if let Some(tls) = address_tls.or(self.tls.as_ref()) {
             settings = settings.set_config(Arc::clone(tls));
         }
         let handshake = LdapConnAsync::with_settings(settings, &server.url);
@@ -286,7 +286,7 @@ impl Connector {
 
 /// Returns true if the result indicates an account problem rather than a server failure.
 fn is_account_result(result: &LdapResult) -> bool {
-    result.rc == 0 || ACCOUNT_CODES.contains(&result.rc)
+    result.rc == 0 || ACCOUNT_ERROR_CODES.contains(&result.rc)
 }
 
 #[cfg(test)]

@@ -30,14 +30,14 @@ const ALIASES: [[&str; 2]; 17] = [
     ["uid", "userid"],
 ];
 
-fn is_same_attribute(one: &str, other: &str) -> bool {
+fn is_same_attribute(left: &str, right: &str) -> bool {
     let contains = |names: &[&str; 2], name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
-    one.eq_ignore_ascii_case(other)
-        || ALIASES.iter().any(|names| contains(names, one) && contains(names, other))
+    left.eq_ignore_ascii_case(right)
+        || ALIASES.iter().any(|names| contains(names, left) && contains(names, right))
 }
 
 /// Marks a partial value list from Active Directory, such as `member;range=0-1499`.
-const RANGE: &str = ";range=";
+const RANGE_OPTION: &str = ";range=";
 
 impl Entry {
     /// Reads a `SearchResultEntry` (RFC 4511, 4.5.2).
@@ -64,7 +64,7 @@ impl Entry {
     fn values(&self, attribute: &str) -> &[Vec<u8>] {
         let find_by = |predicate: fn(&str, &str) -> bool| {
             self.attributes.iter().find(move |(name, _)| {
-                predicate(name.split_once(RANGE).map_or(name.as_str(), |(name, _)| name), attribute)
+                predicate(name.split_once(RANGE_OPTION).map_or(name.as_str(), |(name, _)| name), attribute)
             })
         };
         let found = find_by(str::eq_ignore_ascii_case).or_else(|| find_by(is_same_attribute));
@@ -74,7 +74,7 @@ impl Entry {
     /// Returns true if the server sent only some of the attribute's values.
     pub(super) fn is_truncated(&self, attribute: &str) -> bool {
         self.attributes.iter().any(|(name, _)| {
-            name.split_once(RANGE)
+            name.split_once(RANGE_OPTION)
                 .is_some_and(|(name, range)| name.eq_ignore_ascii_case(attribute) && !range.ends_with('*'))
         })
     }

@@ -74,9 +74,9 @@ pub(super) fn strip_whitespace(filter: &str) -> String {
     let mut rest = filter.trim();
     while let Some(ch) = rest.chars().next() {
         let tail = rest.trim_start();
-        let is_between =
+        let at_boundary =
             compact.ends_with(')') || ["(&", "(|", "(!"].iter().any(|start| compact.ends_with(start));
-        if tail.len() < rest.len() && is_between && tail.starts_with(['(', ')']) {
+        if tail.len() < rest.len() && at_boundary && tail.starts_with(['(', ')']) {
             rest = tail;
             continue;
         }
@@ -153,9 +153,9 @@ mod tests {
         {
             let filter = filters().for_login(login);
             assert!(parse_filter(&filter).is_ok(), "{filter}");
-            let brackets = |text: &str| text.matches('(').count();
+            let count_parens = |text: &str| text.matches('(').count();
             // The time placeholder contains a parenthesis, which is escaped too.
-            assert_eq!(brackets(&filter), brackets(&filters().for_login("x")), "{filter}");
+            assert_eq!(count_parens(&filter), count_parens(&filters().for_login("x")), "{filter}");
         }
     }
 

@@ -7,7 +7,7 @@ use tokio::time::timeout;
 use super::error::DirectoryError;
 use super::search::{self, FoundEntries, Query};
 use super::service_connection::{Connection, TimeoutSource};
-use super::{LdapResolver, PAGE_MAX};
+use super::{LdapResolver, PAGE_SIZE_MAX};
 use crate::resolver::hedge::hedged;
 
 /// Delay before a search on a recently used connection is repeated on a new one. Must leave enough time for the retry,
@@ -46,14 +46,15 @@ impl LdapResolver {
                     if left.is_zero() {
                         return Err(DirectoryError::timeout());
                     }
-                    let another = timeout(left, self.replace_connection(&shared, sent_at, deadline)).await;
-                    connection = another.unwrap_or_else(|_| Err(DirectoryError::timeout()))?;
+                    let replacement =
+                        timeout(left, self.replace_connection(&shared, sent_at, deadline)).await;
+                    connection = replacement.unwrap_or_else(|_| Err(DirectoryError::timeout()))?;
                 }
                 let started = Instant::now();
                 let time = query.timeout.min(deadline.saturating_duration_since(started));
                 let query = Query { timeout: time, ..query.clone() };
                 let answer = if all {
-                    search::all(&mut connection.ldap, &query, PAGE_MAX).await
+                    search::all(&mut connection.ldap, &query, PAGE_SIZE_MAX).await
                 } else {
                     search::first(&mut connection.ldap, &query).await
                 };

@@ -27,7 +27,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
 /// Consecutive search timeouts after which the server is considered hung.
 const SEARCH_TIMEOUTS_MAX: u32 = 3;
 /// Connections idle for this long are not reused, because a firewall may have dropped them.
-const IDLE_MAX: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// A connection idle for this long may be stale.
 const STALE_AFTER: Duration = Duration::from_secs(2);
 /// Delay before retrying a rejected service account bind, to avoid locking the account.
@@ -150,7 +150,7 @@ impl Servers {
         let mut slot = self.service.clone().lock_owned().await;
         match &mut *slot {
             ServiceConnection::Open(connection) => {
-                if !connection.ldap.is_closed() && connection.idle_time() < IDLE_MAX {
+                if !connection.ldap.is_closed() && connection.idle_time() < IDLE_TIMEOUT {
                     return Ok(connection.clone());
                 }
             }
@@ -160,8 +160,8 @@ impl Servers {
             ServiceConnection::Refused { .. } | ServiceConnection::None => {}
         }
         let servers = self.clone();
-        let connecting = tokio::spawn(async move { servers.reconnect(slot).await });
-        connecting.await.unwrap_or(Err(DirectoryError::InvalidResponse("an invalid LDAP response")))
+        let connect_task = tokio::spawn(async move { servers.reconnect(slot).await });
+        connect_task.await.unwrap_or(Err(DirectoryError::InvalidResponse("an invalid LDAP response")))
     }
 
     async fn reconnect(
@@ -372,15 +372,15 @@ mod tests {
         let servers = Arc::new(Servers::new(config, Arc::default()).unwrap());
         let connection =
             async || servers.service_connection(Instant::now() + Duration::from_secs(60)).await.unwrap();
-        let unused_for = |connection: &Connection, seconds| {
+        let set_idle_time = |connection: &Connection, seconds| {
             let last_response = Instant::now().checked_sub(Duration::from_secs(seconds)).unwrap();
             *connection.last_response.lock().unwrap() = last_response;
         };
         let first = connection().await;
-        unused_for(&first, 50);
+        set_idle_time(&first, 50);
         let second = connection().await;
         assert_eq!(second.id, first.id);
-        unused_for(&second, 60);
+        set_idle_time(&second, 60);
         assert_ne!(connection().await.id, first.id);
     }
 }

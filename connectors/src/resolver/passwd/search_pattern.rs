@@ -5,8 +5,8 @@
 pub(super) struct TextPattern {
     /// Lower-case text between the wildcards.
     text: String,
-    open_start: bool,
-    open_end: bool,
+    leading_wildcard: bool,
+    trailing_wildcard: bool,
 }
 
 impl TextPattern {
@@ -19,12 +19,12 @@ impl TextPattern {
             Some(rest) => (rest, true),
             None => (pattern, false),
         };
-        Self { text: pattern.to_lowercase(), open_start, open_end }
+        Self { text: pattern.to_lowercase(), leading_wildcard: open_start, trailing_wildcard: open_end }
     }
 
     pub(super) fn matches(&self, value: &str) -> bool {
         let value = value.to_lowercase();
-        match (self.open_start, self.open_end) {
+        match (self.leading_wildcard, self.trailing_wildcard) {
             (true, true) => value.contains(&self.text),
             (true, false) => value.ends_with(&self.text),
             (false, true) => value.starts_with(&self.text),

@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 use tessera_core::facts::SearchTerm;
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user::{UserEntry, UserId};
-use tessera_core::user_input::composed;
+use tessera_core::user_input::to_nfc;
 use zeroize::Zeroizing;
 
 use super::super::ANY_FIELD;
@@ -114,9 +114,9 @@ struct User {
 impl User {
     fn new(line: &PasswdLine<'_>) -> Self {
         Self {
-            login: composed(line.login).into(),
+            login: to_nfc(line.login).into(),
             uid: line.uid.into(),
-            gecos: composed(line.gecos).into(),
+            gecos: to_nfc(line.gecos).into(),
             cryptpass: line.cryptpass.into(),
             entry: OnceLock::new(),
         }
@@ -237,7 +237,7 @@ impl Table {
                 self.users.push(user);
             }
         }
-        let login = composed(line.login);
+        let login = to_nfc(line.login);
         let first = *self.by_login.entry(login.clone().into()).or_insert(index);
         if first != index {
             let users = self.duplicate_logins.entry(login.clone().into()).or_insert_with(|| vec![first]);
@@ -265,7 +265,7 @@ impl Table {
     }
 
     pub(super) fn find_by_login(&self, login: &str) -> Vec<Arc<UserEntry>> {
-        let login = composed(login);
+        let login = to_nfc(login);
         let one = || self.by_login.get(&*login).map(std::slice::from_ref);
         let users = self.duplicate_logins.get(&*login).map(Vec::as_slice).or_else(one).unwrap_or_default();
         users.iter().filter_map(|index| self.users.get(*index)).map(User::entry).collect()
@@ -341,7 +341,7 @@ impl Criterion {
             ANY_FIELD => &["username", "userid", "description"],
             field => &[field],
         };
-        let pattern = composed(&term.pattern);
+        let pattern = to_nfc(&term.pattern);
         fields.iter().map(|field| Self::parse(field, &pattern)).collect()
     }
 
@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn email_addresses_are_recognised_by_shape() {
+    fn recognizes_email_addresses() {
         for (text, expected) in [
             ("a@b.c", true),
             ("first last@b.c", true),
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_without_the_necessary_fields_are_refused() {
+    fn rejects_lines_with_missing_fields() {
         for (line, error) in [
             ("alice", LineError::TooFewFields),
             ("alice:x:1:1", LineError::TooFewFields),

@@ -43,11 +43,11 @@ pub(super) enum Connection {
 
 impl Options {
     pub(super) fn new(server: &Server) -> Self {
-        let is_preferred = server.encryption == Encryption::Preferred && server.dialect != Dialect::Sqlite;
-        let open = is_preferred.then(|| Driver::new(server, Encryption::Off));
+        let tls_optional = server.encryption == Encryption::Preferred && server.dialect != Dialect::Sqlite;
+        let fallback = tls_optional.then(|| Driver::new(server, Encryption::Off));
         Self {
             driver: Driver::new(server, server.encryption),
-            plaintext_fallback: open,
+            plaintext_fallback: fallback,
             warned_about_fallback: AtomicBool::new(false),
         }
     }

@@ -78,13 +78,13 @@ impl Dialect {
     /// Uses a test comparison instead of reading the collation, which every database describes differently.
     pub(super) fn ignores_case(self, column: &Column) -> Option<String> {
         let name = &column.name;
-        let has_letters = match self {
+        let is_text = match self {
             Self::Postgres => matches!(column.kind.as_str(), "TEXT" | "VARCHAR" | "CHAR" | "NAME" | "citext"),
             // Binary columns have no case.
             Self::MySql => !["BINARY", "BLOB", "BIT"].iter().any(|kind| column.kind.contains(kind)),
             Self::Sqlite => true,
         };
-        if !has_letters || column.is_number() {
+        if !is_text || column.is_number() {
             return None;
         }
         // `citext` is case-insensitive only when compared with another `citext`.

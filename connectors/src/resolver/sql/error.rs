@@ -28,8 +28,8 @@ pub(super) fn to_failure(error: &sqlx::Error) -> ResolverFailure {
     if let sqlx::Error::Io(source) = error {
         return io_failure(source);
     }
-    if let sqlx::Error::Database(refusal) = error {
-        return ResolverFailure::new(database_cause(&**refusal), refusal.message());
+    if let sqlx::Error::Database(db_error) = error {
+        return ResolverFailure::new(database_cause(&**db_error), db_error.message());
     }
     let text = error.to_string();
     if text.contains("RSA auth") {

@@ -39,7 +39,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
 /// Timeout for a listing or test.
 const LIST_TIMEOUT: Duration = Duration::from_secs(30);
 /// Idle connections are closed after this long, because the server limits them and a firewall may drop them.
-const IDLE_MAX: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Consecutive lookup timeouts after which the server is considered hung.
 const TIMEOUTS_MAX: u32 = 3;
 /// Delay before retrying rejected credentials, so that the server does not lock the account.
@@ -214,8 +214,8 @@ impl Database {
         self.check_backoff()?;
         self.check_auth_backoff()?;
         let (database, permit) = (Arc::clone(self), Arc::clone(permit));
-        let connecting = tokio::spawn(async move { (database.connect().await, permit) });
-        let (session, _permit) = connecting.await.map_err(|_| self.aborted_error())?;
+        let connect_task = tokio::spawn(async move { (database.connect().await, permit) });
+        let (session, _permit) = connect_task.await.map_err(|_| self.aborted_error())?;
         session
     }
 
@@ -237,7 +237,7 @@ impl Database {
 
     /// Takes the most recently used session from the pool, unless it has been idle for too long.
     fn take_idle(&self) -> Option<Session> {
-        self.pool().sessions.pop().filter(|session| session.last_used.elapsed() < IDLE_MAX)
+        self.pool().sessions.pop().filter(|session| session.last_used.elapsed() < IDLE_TIMEOUT)
     }
 
     fn release(self: &Arc<Self>, mut session: Session) {
@@ -269,12 +269,12 @@ impl Database {
 
     /// Opens a connection, and blocks the server if it fails.
     async fn connect(&self) -> Result<Session, DatabaseError> {
-        let opening = async {
+        let open_session = async {
             let mut connection = self.options.connect(&self.config.name).await?;
             let columns = describe(&mut connection, &self.config).await;
             Ok((connection, columns))
         };
-        let problem = match timeout(CONNECT_TIMEOUT, opening).await {
+        let problem = match timeout(CONNECT_TIMEOUT, open_session).await {
             Ok(Ok((connection, columns))) => {
                 self.backoff.record_success(&self.address);
                 *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = None;
@@ -366,12 +366,12 @@ fn is_data_exception(error: &dyn DatabaseRefusal) -> bool {
 /// Closes unused connections until none are left.
 async fn reap_idle(database: Weak<Database>) {
     loop {
-        sleep(IDLE_MAX / 2).await;
+        sleep(IDLE_TIMEOUT / 2).await;
         let Some(database) = database.upgrade() else { return };
         let mut idle = database.pool();
         let (old, young) = std::mem::take(&mut idle.sessions)
             .into_iter()
-            .partition(|session| session.last_used.elapsed() >= IDLE_MAX);
+            .partition(|session| session.last_used.elapsed() >= IDLE_TIMEOUT);
         idle.sessions = young;
         idle.has_reaper = !idle.sessions.is_empty();
         let has_ended = !idle.has_reaper;

@@ -28,7 +28,7 @@ fn repeated(digit: usize, length: usize) -> String {
 }
 
 #[test]
-fn one_way_challenges_of_rfc_6287() {
+fn matches_rfc_6287_one_way_vectors() {
     let values = "237653 243178 653583 740991 608993 388898 816933 224598 750600 294470";
     for (digit, value) in values.split(' ').enumerate() {
         let question = &repeated(digit, 8);
@@ -58,14 +58,14 @@ fn one_way_challenges_of_rfc_6287() {
 }
 
 #[test]
-fn mutual_challenges_of_rfc_6287() {
-    let tables = [
+fn matches_rfc_6287_mutual_vectors() {
+    let vectors = [
         ("OCRA-1:HOTP-SHA256-8:QA08", true, "28247970 01984843 65387857 03351211 83412541"),
         ("OCRA-1:HOTP-SHA256-8:QA08", false, "15510767 90175646 33777207 95285278 28934924"),
         ("OCRA-1:HOTP-SHA512-8:QA08", true, "79496648 76831980 12250499 90856481 12761449"),
         ("OCRA-1:HOTP-SHA512-8:QA08-PSHA1", false, "18806276 70020315 01600026 18951020 32528969"),
     ];
-    for (suite, by_server, values) in tables {
+    for (suite, by_server, values) in vectors {
         for (number, value) in values.split(' ').enumerate() {
             let (client, server) = (format!("CLI2222{number}"), format!("SRV1111{number}"));
             let question = &if by_server { format!("{client}{server}") } else { format!("{server}{client}") };
@@ -75,7 +75,7 @@ fn mutual_challenges_of_rfc_6287() {
 }
 
 #[test]
-fn plain_signatures_of_rfc_6287() {
+fn matches_rfc_6287_signature_vectors() {
     let values = "53095496 04110475 31331128 76028668 46554205";
     for (number, value) in values.split(' ').enumerate() {
         let question = &format!("SIG1{number}000");

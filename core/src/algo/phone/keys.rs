@@ -28,8 +28,8 @@ impl ServerKey {
         let public =
             ring::signature::KeyPair::public_key(&pair).as_ref().try_into().map_err(|_| PhoneError::Key)?;
         let hash = Zeroizing::new(<[u8; 64]>::from(Sha512::digest(seed)));
-        let half = hash.first_chunk::<32>().copied().ok_or(PhoneError::Key)?;
-        Ok(Self { pair, public, x25519_secret: Zeroizing::new(half) })
+        let scalar = hash.first_chunk::<32>().copied().ok_or(PhoneError::Key)?;
+        Ok(Self { pair, public, x25519_secret: Zeroizing::new(scalar) })
     }
 
     #[must_use]

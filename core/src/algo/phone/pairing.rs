@@ -79,8 +79,8 @@ pub struct PairingResponse {
 }
 
 /// Returns the partition number, which identifies the server key that the response was encrypted for.
-pub fn partition_of(answer: &str) -> Result<u32, PhoneError> {
-    let bytes = decode_response(answer)?;
+pub fn partition_of(response: &str) -> Result<u32, PhoneError> {
+    let bytes = decode_response(response)?;
     let number = bytes.get(1..5).and_then(|bytes| bytes.first_chunk::<4>()).ok_or(PhoneError::Malformed)?;
     Ok(u32::from_le_bytes(*number))
 }
@@ -96,8 +96,8 @@ impl PairingResponse {
         let bytes = decode_response(answer)?;
         let (head, rest) = bytes.split_first_chunk::<5>().ok_or(PhoneError::Malformed)?;
         let (point, sealed) = rest.split_first_chunk::<32>().ok_or(PhoneError::Malformed)?;
-        let derived: [u8; 32] = Sha256::digest(*key.shared_secret(point)?).into();
-        let (secret, nonce) = derived.split_first_chunk::<16>().ok_or(PhoneError::Key)?;
+        let key_material: [u8; 32] = Sha256::digest(*key.shared_secret(point)?).into();
+        let (secret, nonce) = key_material.split_first_chunk::<16>().ok_or(PhoneError::Key)?;
         let nonce = nonce.first_chunk::<16>().ok_or(PhoneError::Key)?;
         let cipher = Eax::<Aes128>::new(&(*secret).into());
         let opened = cipher.decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: head });

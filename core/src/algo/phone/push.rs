@@ -67,8 +67,8 @@ impl PushChallenge<'_> {
             put_c_string(&mut plain, text);
         }
         let shared = x25519(random, &to_x25519(public_key)?)?;
-        let derived: [u8; 32] = Sha256::digest(*shared).into();
-        let (secret, counter) = derived.split_first_chunk::<16>().ok_or(PhoneError::Key)?;
+        let key_material: [u8; 32] = Sha256::digest(*shared).into();
+        let (secret, counter) = key_material.split_first_chunk::<16>().ok_or(PhoneError::Key)?;
         let counter = counter.first_chunk::<16>().ok_or(PhoneError::Key)?;
         let mut sealed = plain.clone();
         Ctr128BE::<Aes128>::new(&(*secret).into(), &(*counter).into()).apply_keystream(&mut sealed);

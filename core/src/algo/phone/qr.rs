@@ -92,11 +92,11 @@ impl QrChallenge<'_> {
             false => Vec::new(),
         };
         let plain = [&header[..], &signature, &package].concat();
-        let outer = [&[VERSION][..], &phone.token_id.to_le_bytes()].concat();
+        let outer_header = [&[VERSION][..], &phone.token_id.to_le_bytes()].concat();
         let cipher = Eax::<Aes128>::new(&secret.into());
-        let sealed = cipher.encrypt(&Nonce::from(nonce), Payload { msg: &plain, aad: &outer });
+        let sealed = cipher.encrypt(&Nonce::from(nonce), Payload { msg: &plain, aad: &outer_header });
         let sealed = sealed.map_err(|_| PhoneError::TooLong("the message"))?;
-        let raw = [&outer[..], &derive_public_key(random), &sealed].concat();
+        let raw = [&outer_header[..], &derive_public_key(random), &sealed].concat();
         let answer = hmac_sha256(response_key, &[&nonce, &plain]);
         Ok(EncryptedChallenge { url: format!("{scheme}://chal/{}", base64url::encode(&raw)), answer })
     }
@@ -106,9 +106,9 @@ impl QrChallenge<'_> {
 #[must_use]
 pub fn tan(answer: &[u8; 32], digits: u32) -> String {
     let [.., last] = answer;
-    let from = usize::from(last & 15);
-    let four = answer.get(from..).and_then(|rest| rest.first_chunk::<4>()).copied().unwrap_or_default();
-    let number = u64::from(u32::from_be_bytes(four) & 0x7fff_ffff);
+    let offset = usize::from(last & 15);
+    let word = answer.get(offset..).and_then(|rest| rest.first_chunk::<4>()).copied().unwrap_or_default();
+    let number = u64::from(u32::from_be_bytes(word) & 0x7fff_ffff);
     let width = usize::try_from(digits).unwrap_or(10).min(12);
     format!("{:0width$}", number % 10_u64.pow(digits.min(12)))
 }

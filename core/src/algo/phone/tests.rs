@@ -8,14 +8,14 @@ use super::*;
 use crate::base64url;
 
 const QR_PAIRING: &str = "lseqr://pair/AgIXAAAAAAAAAAOhB7_zzhC-HXDdGOdLwJln5NYwm6UNXx3chmQSVTG4TFNRUjAwMDFBQkNEAGh0dHBzOi8vb3RwLmV4YW1wbGUuY29tL3ZhbGlkYXRlL3BhaXIACA";
-const QR_ANSWER: &str = "AQAAAAB5pjHu3hv5yY8SAyzerdDnoHk5j8eGuIzIRuyJr4WlGiYmcz29z1yWUm8btG1Hv_xmETitnXyvlxuQ6i8jay4Rs-q7iMOo05KM_zPpKelQB31--5RUl16ljpCOTmiJRHrQBew";
+const QR_PAIRING_RESPONSE: &str = "AQAAAAB5pjHu3hv5yY8SAyzerdDnoHk5j8eGuIzIRuyJr4WlGiYmcz29z1yWUm8btG1Hv_xmETitnXyvlxuQ6i8jay4Rs-q7iMOo05KM_zPpKelQB31--5RUl16ljpCOTmiJRHrQBew";
 const QR_PAIRING_CHALLENGE: &str = "lseqr://chal/AQcAAABnXdV07XeJMQs9LnaB83kLRmx3OxUh_s82V3lYNx6lL9i1cF4WxlAYoo1G71b8Xr4lCpSAKNPDOdrGk0QXZ8agZ2udXX1Vgqi0qynizfuZ5oVYShaiA4952HFipmfC9L2z4CYczgjjPw3jcfEJMGRjZk1NEKWbBSX6meuaq1BNNcFdDsn0DOZtPlwfYIwLBvo";
 const QR_FREE_TEXT_CHALLENGE: &str = "lseqr://chal/AQcAAABJPoL8dEZKWSaIF2I9IFPF644sxKmItP7heexrAQ1THXSVZn2_t4o6x1cE3krHqppZCjmlBdTpymqkzExTOknDGkw7jse763XQnMXTjZRxQHPe6ivOuZxqhNcbskUVsN0kZmAxoScxVm7PKWls42-Olpgp";
-const QR_FIRST_ANSWER: &str = "v4soUg-56Ka-47AQnlmnA2K963NHHDgsfhVxSzwprxY";
-const QR_FREE_ANSWER: &str = "xMYmrOhEEp1fiKF6w4XaRDMTnoYh-9abx4mPGkkwSGs";
+const QR_FIRST_RESPONSE: &str = "v4soUg-56Ka-47AQnlmnA2K963NHHDgsfhVxSzwprxY";
+const QR_FREE_TEXT_RESPONSE: &str = "xMYmrOhEEp1fiKF6w4XaRDMTnoYh-9abx4mPGkkwSGs";
 const PUSH_PAIRING: &str = "lseqr://pair/AgQHAAAAAAAAAAOhB7_zzhC-HXDdGOdLwJln5NYwm6UNXx3chmQSVTG4S0lQVDAwMDFBQkNEAGh0dHBzOi8vb3RwLmV4YW1wbGUuY29tL3ZhbGlkYXRlL3BhaXIA";
-const PUSH_ANSWER: &str = "AQAAAAB5pjHu3hv5yY8SAyzerdDnoHk5j8eGuIzIRuyJr4WlGiAocz2903BeZRj__kxbe9RoHeSHYnLgKFc5mgaeFd998gU7h0CvyZOK_zPpKelQB31--zMTbDA5EFAf8MR68XCDxLwVdwowiFI618RDcJuFyiDP401KfAVCS-ngziPIQtjdvC57js1SwdF7hjKuCHWjNrJuld1bw4Wbt7VspDdH0XAwZQPxzIGytEOt";
-const PUSH_FIRST: &str = "lseqr://push/AgkAAABgWnJdKkrf7rGinhft1iHBt1k-6M28RKxsSrbi-AXSPHV1n4Rsh6wSbWvxxw3lJfau8ACG7byzsyUU7C8OBu1r9AJIUg3DW_yBZQFhCk1V19zyn7xu7qzjGhm-r6-raWLvTh72xnspK8TdX1iWozaghf0pDJ1iT9OviywAnvhskXg029Z1i4TnhGo9mPYcmojFXu_gQfuZlV8BHlThpu3WNtsZff9QiG6Rl2RGejLswd0A";
+const PUSH_PAIRING_RESPONSE: &str = "AQAAAAB5pjHu3hv5yY8SAyzerdDnoHk5j8eGuIzIRuyJr4WlGiAocz2903BeZRj__kxbe9RoHeSHYnLgKFc5mgaeFd998gU7h0CvyZOK_zPpKelQB31--zMTbDA5EFAf8MR68XCDxLwVdwowiFI618RDcJuFyiDP401KfAVCS-ngziPIQtjdvC57js1SwdF7hjKuCHWjNrJuld1bw4Wbt7VspDdH0XAwZQPxzIGytEOt";
+const PUSH_FIRST_CHALLENGE: &str = "lseqr://push/AgkAAABgWnJdKkrf7rGinhft1iHBt1k-6M28RKxsSrbi-AXSPHV1n4Rsh6wSbWvxxw3lJfau8ACG7byzsyUU7C8OBu1r9AJIUg3DW_yBZQFhCk1V19zyn7xu7qzjGhm-r6-raWLvTh72xnspK8TdX1iWozaghf0pDJ1iT9OviywAnvhskXg029Z1i4TnhGo9mPYcmojFXu_gQfuZlV8BHlThpu3WNtsZff9QiG6Rl2RGejLswd0A";
 const PUSH_LOGIN: &str = "lseqr://push/AgkAAADcLMox6OQ7vZHf9-R1zKM0frR4EH1b12WrpK5KMMNdRA230JxNNSMPVQrkCzaKTzA3zmKXaY0Tq26EH-UQ_wt7Y1-GmMBoWLpe9AopnpyCEJKILVg6AnNxHfQNefufGJmkPxJScF6tzM9riGZ4SdwlXne1VxVyCly8HDSx6aAeUCHunZXBvrbMs5j-__vKnzDNXO7XWY9MR5mp9N6esn3GeETWrpTt61Ys1rGkbSUIXzn1zv9Pri3lN6YF";
 const FIRST_ACCEPT: &str =
     "aO-aGlDZ6momQ-gWVqLcnErmaKqXEDuKpgZmsLMrBYowXFIvozcf2wyak81ygURuQEbTZkIhV2QKhUkLMQoSAg";
@@ -52,8 +52,8 @@ fn qr_pairing() -> Pairing<'static> {
 #[test]
 fn a_qr_token_is_paired() {
     assert_eq!(qr_pairing().url("lseqr", &server(), false).unwrap(), QR_PAIRING);
-    assert_eq!(partition_of(QR_ANSWER), Ok(0));
-    let paired = PairingResponse::open(QR_ANSWER, &server()).unwrap();
+    assert_eq!(partition_of(QR_PAIRING_RESPONSE), Ok(0));
+    let paired = PairingResponse::open(QR_PAIRING_RESPONSE, &server()).unwrap();
     let public_key = keys::derive_public_key(bytes(0x20));
     let (serial, login, address) = ("LSQR0001ABCD".to_owned(), String::new(), String::new());
     assert_eq!(
@@ -75,7 +75,7 @@ fn qr_challenges_match_vectors() {
     let first = question.encrypt("lseqr", &server(), phone, bytes(0x60)).unwrap();
     assert_eq!(
         (first.url.as_str(), base64url::encode(&first.answer).as_str()),
-        (QR_PAIRING_CHALLENGE, QR_FIRST_ANSWER)
+        (QR_PAIRING_CHALLENGE, QR_FIRST_RESPONSE)
     );
     assert_eq!((tan(&first.answer, 8).as_str(), tan(&first.answer, 6).as_str()), ("55758307", "758307"));
     question.content = QrContent::FreeText("Transfer 10 EUR");
@@ -83,7 +83,7 @@ fn qr_challenges_match_vectors() {
     let free = question.encrypt("lseqr", &server(), phone, bytes(0x80)).unwrap();
     assert_eq!(
         (free.url.as_str(), base64url::encode(&free.answer).as_str()),
-        (QR_FREE_TEXT_CHALLENGE, QR_FREE_ANSWER)
+        (QR_FREE_TEXT_CHALLENGE, QR_FREE_TEXT_RESPONSE)
     );
     assert_eq!(tan(&free.answer, 8), "59634138");
 }
@@ -93,7 +93,7 @@ fn push_pairing_and_challenges_match_vectors() {
     let pairing =
         Pairing { kind: PhoneTokenType::Push, serial: "KIPT0001ABCD", digits: None, ..qr_pairing() };
     assert_eq!(pairing.url("lseqr", &server(), false).unwrap(), PUSH_PAIRING);
-    let paired = PairingResponse::open(PUSH_ANSWER, &server()).unwrap();
+    let paired = PairingResponse::open(PUSH_PAIRING_RESPONSE, &server()).unwrap();
     let phone = ServerKey::new(&bytes(0x20)).unwrap();
     assert_eq!((paired.token_id, paired.public_key), (9, *phone.public()));
     assert_eq!((paired.serial.as_str(), paired.address.as_str()), ("KIPT0001ABCD", "DEADBEEF"));
@@ -105,7 +105,7 @@ fn push_pairing_and_challenges_match_vectors() {
     };
     let login = PushContent::Login { login: "alice", host: "vpn.example.com" };
     let cases = [
-        (challenge.request, "12345678901234567", 0xa0, PUSH_FIRST, FIRST_ACCEPT, FIRST_DENY),
+        (challenge.request, "12345678901234567", 0xa0, PUSH_FIRST_CHALLENGE, FIRST_ACCEPT, FIRST_DENY),
         (login, "12345678901234568", 0xc0, PUSH_LOGIN, LOGIN_ACCEPT, LOGIN_DENY),
     ];
     for (request, transaction, random, expected, accept, deny) in cases {
@@ -126,15 +126,15 @@ fn push_pairing_and_challenges_match_vectors() {
 #[test]
 fn rejects_invalid_pairing_responses() {
     let other = ServerKey::new(&bytes(1)).unwrap();
-    assert_eq!(PairingResponse::open(QR_ANSWER, &other), Err(PhoneError::Decryption));
-    let mut changed = base64url::decode(PUSH_ANSWER).unwrap();
+    assert_eq!(PairingResponse::open(QR_PAIRING_RESPONSE, &other), Err(PhoneError::Decryption));
+    let mut changed = base64url::decode(PUSH_PAIRING_RESPONSE).unwrap();
     changed[60] ^= 1;
     assert_eq!(PairingResponse::open(&base64url::encode(&changed), &server()), Err(PhoneError::Decryption));
     // A low-order key yields a predictable secret.
-    let mut weak = base64url::decode(QR_ANSWER).unwrap();
+    let mut weak = base64url::decode(QR_PAIRING_RESPONSE).unwrap();
     weak[5..37].fill(0);
     assert_eq!(PairingResponse::open(&base64url::encode(&weak), &server()), Err(PhoneError::Key));
-    for bad in ["", "AQ", &"A".repeat(100_000), "ü", &QR_ANSWER[..60]] {
+    for bad in ["", "AQ", &"A".repeat(100_000), "ü", &QR_PAIRING_RESPONSE[..60]] {
         assert!(PairingResponse::open(bad, &server()).is_err(), "{}", bad.len());
     }
 }
@@ -162,9 +162,9 @@ mod property {
     /// Encrypts a pairing response as a phone would, following the format description.
     fn encrypt_pairing_response(inner: &[u8]) -> String {
         let point = derive_public_key(bytes(0x40));
-        let derived = Sha256::digest(*server().shared_secret(&point).unwrap());
-        let cipher = Eax::<Aes128>::new(&<[u8; 16]>::try_from(&derived[..16]).unwrap().into());
-        let nonce = Nonce::from(<[u8; 16]>::try_from(&derived[16..]).unwrap());
+        let key_material = Sha256::digest(*server().shared_secret(&point).unwrap());
+        let cipher = Eax::<Aes128>::new(&<[u8; 16]>::try_from(&key_material[..16]).unwrap().into());
+        let nonce = Nonce::from(<[u8; 16]>::try_from(&key_material[16..]).unwrap());
         let head = [1, 0, 0, 0, 0];
         let body = cipher.encrypt(&nonce, Payload { msg: inner, aad: &head }).unwrap();
         base64url::encode(&[&head[..], &point, &body].concat())

@@ -145,8 +145,8 @@ mod tests {
             let bytes = HEXLOWER.decode(text.as_bytes()).unwrap();
             assert_eq!(Reader::new(&bytes).skip(), Err(Malformed), "{text}");
         }
-        let deep = |arrays: usize| [vec![0x81; arrays], vec![0]].concat();
-        assert_eq!(Reader::new(&deep(8)).skip(), Ok(()));
-        assert_eq!(Reader::new(&deep(9)).skip(), Err(Malformed));
+        let nested_arrays = |depth: usize| [vec![0x81; depth], vec![0]].concat();
+        assert_eq!(Reader::new(&nested_arrays(8)).skip(), Ok(()));
+        assert_eq!(Reader::new(&nested_arrays(9)).skip(), Err(Malformed));
     }
 }

@@ -181,8 +181,8 @@ fn origin_must_be_domain_or_subdomain() {
 proptest! {
     /// Corrupted input must not cause a panic or be accepted.
     #[test]
-    fn rejects_corrupted_input(index in 0_usize..2000, bits in 1_u8.., which in 0_usize..3, cut in 0_usize..2000) {
-        let ceremony = &CEREMONIES[which];
+    fn rejects_corrupted_input(index in 0_usize..2000, bits in 1_u8.., case in 0_usize..3, cut in 0_usize..2000) {
+        let ceremony = &CEREMONIES[case];
         let challenge = [ceremony.challenge; 32];
         let (key, _) = register(ceremony);
         let mut object = bytes(ceremony.object);

@@ -103,8 +103,8 @@ impl Request for CreateApiKey {
     }
 }
 
-fn parse_scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
-    let words = given.iter().flat_map(|text| text.split(',')).map(str::trim).filter(|word| !word.is_empty());
+fn parse_scopes(input: &[String]) -> Result<Vec<String>, Refusal> {
+    let words = input.iter().flat_map(|text| text.split(',')).map(str::trim).filter(|word| !word.is_empty());
     let mut scopes: Vec<String> = words.map(str::to_lowercase).collect();
     scopes.sort();
     scopes.dedup();

@@ -90,11 +90,11 @@ pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
         false => users.contains(&session.owner),
     };
     // Do not exempt the caller's session if it was signed out while this request was in progress.
-    let survivor = (cx.facts.caller.session.as_ref())
+    let exempt_session = (cx.facts.caller.session.as_ref())
         .filter(is_affected)
         .filter(|session| !has_ended(&mut |key| cx.view.get(key), session));
     if is_bulk {
-        let at = survivor.map_or(cx.facts.now, |session| next_timestamp(cx, &session.owner));
+        let at = exempt_session.map_or(cx.facts.now, |session| next_timestamp(cx, &session.owner));
         let resolvers: BTreeSet<&ResolverSpec> = owners.iter().map(|owner| &owner.resolver).collect();
         for resolver in resolvers {
             store(cx, resolver_key(resolver), at);
@@ -105,7 +105,7 @@ pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
             store(cx, owner_key(owner), at);
         }
     }
-    if let Some(session) = survivor
+    if let Some(session) = exempt_session
         && let Some(at) = last_sign_out(&mut |key| cx.view.get(key), &session.owner)
     {
         store(cx, exemption_key(session), at);

@@ -42,8 +42,8 @@ pub(crate) fn audit_name(administrator: &Administrator) -> String {
 }
 
 /// Validates an administrator or API key name, which must be usable in policies and HTTP headers.
-pub(crate) fn validate_name<'a>(parameter: &'static str, given: Option<&'a str>) -> Result<&'a str, Refusal> {
-    let login = given.ok_or(Refusal::MissingParameter(parameter))?;
+pub(crate) fn validate_name<'a>(parameter: &'static str, input: Option<&'a str>) -> Result<&'a str, Refusal> {
+    let login = input.ok_or(Refusal::MissingParameter(parameter))?;
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     if login.is_empty() || login.len() > LOGIN_LENGTH_MAX || !login.chars().all(is_allowed) {
         let problem = format!("must be 1 to {LOGIN_LENGTH_MAX} letters, digits, '_', '-' or '.'");
@@ -53,8 +53,8 @@ pub(crate) fn validate_name<'a>(parameter: &'static str, given: Option<&'a str>)
 }
 
 /// Validates an administrator login. It may look like an email address and is never split into user and realm.
-fn validate_admin_login(given: Option<&str>) -> Result<&str, Refusal> {
-    let login = given.ok_or(Refusal::MissingParameter("username"))?.trim();
+fn validate_admin_login(input: Option<&str>) -> Result<&str, Refusal> {
+    let login = input.ok_or(Refusal::MissingParameter("username"))?.trim();
     if login.len() <= LOGIN_LENGTH_MAX
         && let Some((name, domain)) = login.split_once('@')
     {
@@ -162,8 +162,8 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
     if login.trim().is_empty() || password.expose().is_empty() {
         return Err(Refusal::invalid("admin", "an administrator needs a login and a password").into());
     }
-    let hashed = cx.ask(Question::HashPassword { password: password.clone() })?.hash()?;
-    let hash = hashed.map_err(|problem| Refusal::Other(problem.to_owned()))?.clone();
+    let hash_result = cx.ask(Question::HashPassword { password: password.clone() })?.hash()?;
+    let hash = hash_result.map_err(|problem| Refusal::Other(problem.to_owned()))?.clone();
     let password = cx.seal(Purpose::Administrator, login, hash.expose().as_bytes())?;
     cx.view.put(Key::Admin(AdminLogin::from(login)), Record::Admin(Arc::new(AdminV1 { password })));
     Ok(())
@@ -184,7 +184,7 @@ mod tests {
         RemoveAdmin { login: Some(login.to_owned()) }
     }
 
-    fn logs_in(state: &mut TestState, login: &str, password: &str) -> bool {
+    fn can_log_in(state: &mut TestState, login: &str, password: &str) -> bool {
         state.run(&Login { login: login.to_owned(), password: password.into() }).unwrap().is_some()
     }
 
@@ -192,24 +192,25 @@ mod tests {
     fn adds_updates_and_removes_administrators() {
         let mut state = with_admins();
         state.run(&add("eve", "first password")).unwrap();
-        assert!(logs_in(&mut state, "eve", "first password"));
+        assert!(can_log_in(&mut state, "eve", "first password"));
         assert_eq!(state.run(&ListAdmins).unwrap(), [AdminLogin::from("eve"), AdminLogin::from("root")]);
         let change =
             SetAdminPassword { login: Some("eve".to_owned()), password: Some("second password".into()) };
         state.run(&change).unwrap();
         assert!(
-            !logs_in(&mut state, "eve", "first password") && logs_in(&mut state, "eve", "second password")
+            !can_log_in(&mut state, "eve", "first password")
+                && can_log_in(&mut state, "eve", "second password")
         );
         state.run(&remove("eve")).unwrap();
-        assert!(!logs_in(&mut state, "eve", "second password"));
+        assert!(!can_log_in(&mut state, "eve", "second password"));
     }
 
     #[test]
     fn login_may_be_an_email_address() {
         let mut state = with_admins();
         state.run(&add("root@adomain", "first password")).unwrap();
-        assert!(logs_in(&mut state, "root@adomain", "first password"));
-        assert!(!logs_in(&mut state, "root", "first password"));
+        assert!(can_log_in(&mut state, "root@adomain", "first password"));
+        assert!(!can_log_in(&mut state, "root", "first password"));
     }
 
     /// A policy for `root@adomain` matches the administrator with that login, not just `root` in realm `adomain`.

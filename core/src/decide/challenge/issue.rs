@@ -128,8 +128,8 @@ fn reuse_open_challenge(
     let Cooldown { seconds, message } =
         target.token.token_type.rules().cooldown(&cx.view.configuration().settings)?;
     let now = cx.facts.now;
-    let is_in_cooldown = |found: &StoredChallenge| {
-        found.record.open && now < found.record.created_at.plus_seconds(seconds.into())
+    let is_in_cooldown = |stored: &StoredChallenge| {
+        stored.record.open && now < stored.record.created_at.plus_seconds(seconds.into())
     };
     let earlier =
         unexpired_for_token(cx, &target.serial, &target.token, None).into_iter().find(is_in_cooldown)?;
@@ -152,8 +152,8 @@ fn evict_excess(cx: &mut Context<'_>, target: &TokenToChallenge, auth: AuthConte
     let mut open: BTreeMap<TransactionId, Vec<StoredChallenge>> = BTreeMap::new();
     for key in tokens {
         let Key::Token(serial) = key else { continue };
-        for found in all_for_token(cx, &serial).into_iter().filter(|found| found.record.open) {
-            open.entry(transaction_root(&found.id)).or_default().push(found);
+        for stored in all_for_token(cx, &serial).into_iter().filter(|stored| stored.record.open) {
+            open.entry(transaction_root(&stored.id)).or_default().push(stored);
         }
     }
     let excess = (open.len() + 1).saturating_sub(configuration.settings.open_challenges_max());
@@ -162,16 +162,16 @@ fn evict_excess(cx: &mut Context<'_>, target: &TokenToChallenge, auth: AuthConte
     }
     let mut open: Vec<_> = open.into_iter().collect();
     open.sort_by_cached_key(|(root, challenges)| {
-        let is_live = challenges.iter().any(|found| {
-            let token = cx.view.token(&found.record.serial);
+        let is_live = challenges.iter().any(|stored| {
+            let token = cx.view.token(&stored.record.serial);
             token.is_some_and(|token| {
-                !is_expired(&configuration.settings, &token, &found.record, cx.facts.now)
+                !is_expired(&configuration.settings, &token, &stored.record, cx.facts.now)
             })
         });
-        (is_live, !origin::is_opened_by(cx, root, auth), challenges.first().map(|found| found.created))
+        (is_live, !origin::is_opened_by(cx, root, auth), challenges.first().map(|stored| stored.created))
     });
     for (root, challenges) in open.into_iter().take(excess) {
-        challenges.into_iter().for_each(|found| cx.view.delete(Key::Challenge(found.id)));
+        challenges.into_iter().for_each(|stored| cx.view.delete(Key::Challenge(stored.id)));
         origin::remove(cx, root);
     }
 }

@@ -73,7 +73,7 @@ fn load(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV
 }
 
 /// Returns the unexpired challenges of a token that this login may answer, newest first.
-pub(crate) fn answerable(
+pub(crate) fn eligible_challenges(
     cx: &mut Context<'_>,
     (auth, responder): (AuthContext<'_>, Responder),
     (serial, token): (&Serial, &TokenV1),
@@ -98,10 +98,10 @@ pub(crate) fn answerable(
     found
 }
 
-fn is_answered_by_app(cx: &mut Context<'_>, token: &TokenV1, opened_at: EntryPoint) -> bool {
+fn is_answered_by_app(cx: &mut Context<'_>, token: &TokenV1, entry_point: EntryPoint) -> bool {
     let target = forward::find(cx, token).ok().flatten();
     let token_type = target.map_or(token.token_type, |target| target.token.token_type);
-    token_type == TokenType::Qr || (token_type == TokenType::Ocra2 && opened_at == EntryPoint::Validate)
+    token_type == TokenType::Qr || (token_type == TokenType::Ocra2 && entry_point == EntryPoint::Validate)
 }
 
 /// Returns true if the request may poll a challenge. Any address is allowed, since the user's browser may poll.

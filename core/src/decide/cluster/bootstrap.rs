@@ -23,7 +23,7 @@ pub const KEY_CHECK: &str = "key-check";
 const KEY_CHECK_TEXT: &[u8] = b"tessera";
 
 /// Initial settings: LinOTP's defaults, `DefaultLockEnds`, the secure defaults and an audit log limit of about 3 GB.
-const SETTINGS: [(&str, &str); 37] = [
+const INITIAL_SETTINGS: [(&str, &str); 37] = [
     ("AutoResyncTimeout", "240"),
     ("DefaultBlockingTimeout", "0"),
     ("DefaultChallengeValidityTime", "120"),
@@ -65,7 +65,7 @@ const SETTINGS: [(&str, &str); 37] = [
 
 #[must_use]
 pub fn initial_setting(key: &str) -> Option<&'static str> {
-    SETTINGS.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)
+    INITIAL_SETTINGS.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)
 }
 
 /// Creates the initial settings, the admin realm and its resolver, the first administrator and the cluster secrets.
@@ -98,7 +98,7 @@ impl Request for Bootstrap {
                 upgrade::complete_all(cx);
             }
         }
-        for (key, value) in SETTINGS {
+        for (key, value) in INITIAL_SETTINGS {
             set_plain(cx, key, value);
         }
         if let Some(name) = &self.site_name {

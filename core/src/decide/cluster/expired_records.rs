@@ -41,8 +41,8 @@ mod tests {
         add_token(&mut state, "H1", None, &[]);
         add_challenge(&mut state, "1", "H1");
         let challenge = Key::Challenge(TransactionId::from("1"));
-        let gone = Key::Challenge(TransactionId::from("2"));
-        let keys = vec![Key::Token(Serial::from("H1")), challenge.clone(), gone];
+        let missing_key = Key::Challenge(TransactionId::from("2"));
+        let keys = vec![Key::Token(Serial::from("H1")), challenge.clone(), missing_key];
         let request = RemoveExpired { keys };
         let end = state.now.plus_seconds(120);
         state.now.0 = end.0 - 1;

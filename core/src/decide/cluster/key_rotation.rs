@@ -175,10 +175,10 @@ pub fn stale_records(state: &dyn StateRead, after: Option<&Key>, current: KeyId,
         if found.len() >= limit {
             return ControlFlow::Break(());
         }
-        let visited = slot.record.reseal(key, &mut |_, _, sealed| {
+        let result = slot.record.reseal(key, &mut |_, _, sealed| {
             if sealed.key == current { Ok(None) } else { Err(()) }
         });
-        if visited.is_err() && after != Some(key) {
+        if result.is_err() && after != Some(key) {
             found.push(key.clone());
         }
         ControlFlow::Continue(())
@@ -224,8 +224,8 @@ impl ClusterKeyUsage {
 
     /// Returns the keys that the state still depends on.
     pub fn required_keys(&self) -> impl Iterator<Item = KeyId> {
-        let hashed = self.pins.keys().filter(|id| !self.pin_keys.contains(id));
-        let mut needed: Vec<KeyId> = self.sealed.keys().chain(hashed).copied().collect();
+        let pin_key_ids = self.pins.keys().filter(|id| !self.pin_keys.contains(id));
+        let mut needed: Vec<KeyId> = self.sealed.keys().chain(pin_key_ids).copied().collect();
         needed.sort_unstable();
         needed.dedup();
         needed.into_iter()

@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_valid_for_a_week_at_most() {
+    fn join_token_lifetime_is_limited_to_a_week() {
         let mut state = bootstrapped();
         for lifetime in [0, TOKEN_LIFETIME_SECONDS_MAX + 1] {
             let request = InviteNode { lifetime_seconds: Some(lifetime), replaces: None };
@@ -457,13 +457,13 @@ mod tests {
     #[test]
     fn member_has_at_most_one_replacement() {
         let mut state = bootstrapped();
-        let replacing = |old| InviteNode { replaces: Some(old), ..InviteNode::default() };
+        let replacement_for = |old| InviteNode { replaces: Some(old), ..InviteNode::default() };
         assert!(
-            matches!(state.run(&replacing(2)), Err(Refusal::Other(text)) if text.contains("members: 1"))
+            matches!(state.run(&replacement_for(2)), Err(Refusal::Other(text)) if text.contains("members: 1"))
         );
         state.run(&node(2, 2)).unwrap();
-        let first = state.run(&replacing(2)).unwrap();
-        let second = state.run(&replacing(2)).unwrap();
+        let first = state.run(&replacement_for(2)).unwrap();
+        let second = state.run(&replacement_for(2)).unwrap();
         assert_rejected(&mut state, &with_token(first.node, 4, &first.token), "cannot be reused");
         state.run(&with_token(second.node, 5, &second.token)).unwrap();
         let nodes = nodes(&state);
@@ -475,14 +475,14 @@ mod tests {
     fn only_a_replacement_may_reuse_an_address() {
         let mut state = bootstrapped();
         state.run(&node(2, 2)).unwrap();
-        let at_2 = |invited: &NodeInvitation| RegisterNode {
+        let reuse_address = |invitation: &NodeInvitation| RegisterNode {
             raft_addr: "otp2:7580".to_owned(),
-            ..with_token(invited.node, 9, &invited.token)
+            ..with_token(invitation.node, 9, &invitation.token)
         };
-        let invited = state.run(&InviteNode::default()).unwrap();
-        assert_rejected(&mut state, &at_2(&invited), "tessera cluster replace 2");
-        let invited = state.run(&InviteNode { replaces: Some(2), ..InviteNode::default() }).unwrap();
-        assert_eq!(state.run(&at_2(&invited)), Ok(RegistrationStatus::Member));
+        let invitation = state.run(&InviteNode::default()).unwrap();
+        assert_rejected(&mut state, &reuse_address(&invitation), "tessera cluster replace 2");
+        let invitation = state.run(&InviteNode { replaces: Some(2), ..InviteNode::default() }).unwrap();
+        assert_eq!(state.run(&reuse_address(&invitation)), Ok(RegistrationStatus::Member));
     }
 
     #[test]

@@ -4,7 +4,7 @@ use super::bootstrap::check_key;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 
-pub const MODULE: &str = "default";
+pub const MODULE_NAME: &str = "default";
 
 /// Queries or unlocks the security module. Requires no permission, because it must work before anything else does.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,10 +18,11 @@ impl Request for SetupSecurityModule {
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        if let Some(module) = self.module.as_deref().filter(|module| *module != MODULE) {
-            return Err(
-                Refusal::Other(format!("the active security module is {MODULE}, not '{module}'")).into()
-            );
+        if let Some(module) = self.module.as_deref().filter(|module| *module != MODULE_NAME) {
+            return Err(Refusal::Other(format!(
+                "the active security module is {MODULE_NAME}, not '{module}'"
+            ))
+            .into());
         }
         let connected = check_key(cx.view.unrecorded(), cx.facts.keyring).is_ok();
         cx.audit.success = connected;

@@ -8,7 +8,7 @@ mod token_realms;
 use std::sync::Arc;
 
 pub use token_realms::{
-    ASSIGNING_LOGIN_PATTERNS, FixTokenRealms, REALM_ACTIONS, RealmEvidence, RealmFixCounts, RealmOrigin,
+    AUTO_ASSIGN_PATTERNS, FixTokenRealms, REALM_ACTIONS, RealmEvidence, RealmFixCounts, RealmOrigin,
     multi_realm_tokens,
 };
 

@@ -13,7 +13,7 @@ use crate::policy::Identity;
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, name_of};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
-use crate::user_input::{composed, has_single_form};
+use crate::user_input::{has_single_form, to_nfc};
 
 pub(crate) use super::resolver_ref;
 pub(crate) use super::users_by_id;
@@ -238,7 +238,7 @@ pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolut
 /// Records the canonical login name, which audit searches use, and also the submitted spelling if it differs.
 fn audit_user(cx: &mut Context<'_>, resolution: &UserResolution) {
     if let UserResolution::Known(user) = resolution
-        && composed(&user.submitted_login) != user.login
+        && to_nfc(&user.submitted_login) != user.login
     {
         cx.note(&format!("login typed as '{}'", user.submitted_login));
     }
@@ -259,7 +259,7 @@ fn find(
     realm: Option<RealmName>,
 ) -> Result<UserResolution, Stop> {
     let realm = realm.or_else(|| realm_of_resolver(configuration, parsed.resolver?));
-    let request_user = |realm| RequestUser { login: composed(parsed.login).into_owned(), realm };
+    let request_user = |realm| RequestUser { login: to_nfc(parsed.login).into_owned(), realm };
     let unknown = |realm| UserResolution::Unknown(request_user(realm));
     let Some(name) = realm else { return Ok(unknown(None)) };
     let Some(record) = configuration.realms.get(&name).filter(|_| !parsed.login.is_empty()) else {

@@ -2,7 +2,7 @@
 //!
 //! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
 
-use super::attempt::{LoginInput, check_unless_garbled};
+use super::attempt::{LoginInput, check_if_decodable};
 use super::authorize::{LoginUser, may_log_in, restrict_token};
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
@@ -68,7 +68,7 @@ impl SecondFactor {
             is_second_step: true,
             ..LoginInput::new(auth, otp)
         };
-        let verdict = check_unless_garbled(cx, login, &enrollment.trusted_tokens())?;
+        let verdict = check_if_decodable(cx, login, &enrollment.trusted_tokens())?;
         restrict_token(cx, &login_user, verdict)
     }
 }

@@ -171,11 +171,11 @@ impl<'a> TokenChecker<'a> {
             }
             Err(error) => Err(error),
         };
-        let mut subject = CandidateToken { serial, token: &token, usage, target: None, is_cloned: false };
+        let mut candidate = CandidateToken { serial, token: &token, usage, target: None, is_cloned: false };
         let outcome = match (limits, forward::find(cx, &token)) {
             (Ok(limits), Ok(target)) => {
-                subject.target = target;
-                match self.examine(cx, &mut subject) {
+                candidate.target = target;
+                match self.dispatch(cx, &mut candidate) {
                     Ok(result) => Ok((limits, result)),
                     Err(Interruption::Deferred) => Ok((limits, CheckResult::Deferred)),
                     Err(Interruption::Stop(stop)) => return Err(stop),
@@ -185,7 +185,7 @@ impl<'a> TokenChecker<'a> {
             (Err(error), _) => Err(error.into()),
             (_, Err(error)) => Err(error),
         };
-        let CandidateToken { usage, target, is_cloned, .. } = subject;
+        let CandidateToken { usage, target, is_cloned, .. } = candidate;
         match outcome {
             Ok((limits, result)) => {
                 let serial = serial.clone();
@@ -221,59 +221,63 @@ impl<'a> TokenChecker<'a> {
     }
 
     /// Handles the request as a plain login, a challenge response or a challenge request, as appropriate.
-    fn examine(
+    fn dispatch(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
+        candidate: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
-        let result = match subject.rules().profile().modes {
-            LoginModes::Authenticate => return self.authenticate(cx, subject),
-            LoginModes::Both if !self.should_challenge(subject) && !self.refers_to_challenge(cx, subject) => {
-                return self.authenticate(cx, subject);
+        let result = match candidate.rules().profile().modes {
+            LoginModes::Authenticate => return self.authenticate(cx, candidate),
+            LoginModes::Both
+                if !self.should_challenge(candidate) && !self.refers_to_challenge(cx, candidate) =>
+            {
+                return self.authenticate(cx, candidate);
             }
-            LoginModes::Both if self.login.transaction.is_some() => return self.check_response(cx, subject),
-            LoginModes::Both => self.authenticate(cx, subject)?,
-            LoginModes::Challenge if self.waits_for_phone(subject) => {
-                return self.check_push_state(cx, subject);
+            LoginModes::Both if self.login.transaction.is_some() => {
+                return self.check_response(cx, candidate);
             }
-            LoginModes::Challenge if subject.rules().profile().response_mode == ResponseMode::Anytime => {
-                let result = self.check_otp_or_response(cx, subject)?;
+            LoginModes::Both => self.authenticate(cx, candidate)?,
+            LoginModes::Challenge if self.waits_for_phone(candidate) => {
+                return self.check_push_state(cx, candidate);
+            }
+            LoginModes::Challenge if candidate.rules().profile().response_mode == ResponseMode::Anytime => {
+                let result = self.check_otp_or_response(cx, candidate)?;
                 if self.login.transaction.is_some() {
                     return Ok(result);
                 }
                 result
             }
-            LoginModes::Challenge if self.is_challenge_response(cx, subject)? => {
-                return self.check_response(cx, subject);
+            LoginModes::Challenge if self.is_challenge_response(cx, candidate)? => {
+                return self.check_response(cx, candidate);
             }
             LoginModes::Challenge => CheckResult::Invalid,
         };
         let requests_challenge = !matches!(
             result,
             CheckResult::Valid { .. } | CheckResult::Challenged(_) | CheckResult::Unavailable
-        ) && subject.checks_pin()
-            && (subject.is_challenged_by_pin() || has_challenge_data(self.login.options))
-            && self.is_pin_only(cx, subject)?;
+        ) && candidate.checks_pin()
+            && (candidate.is_challenged_by_pin() || has_challenge_data(self.login.options))
+            && self.is_pin_only(cx, candidate)?;
         Ok(if requests_challenge { CheckResult::Challenged(None) } else { result })
     }
 
     /// Returns true if the token should be challenged. For a forward token, the target's type is also considered.
-    fn should_challenge(&self, subject: &CandidateToken<'_>) -> bool {
-        [subject.token, subject.otp_token()]
+    fn should_challenge(&self, candidate: &CandidateToken<'_>) -> bool {
+        [candidate.token, candidate.otp_token()]
             .iter()
             .any(|token| self.challenge_types.includes(token.token_type))
     }
 
     /// Returns true if this token was challenged in the request's transaction. A `state` from an earlier login or
     /// another token is ignored.
-    fn refers_to_challenge(&self, cx: &mut Context<'_>, subject: &CandidateToken<'_>) -> bool {
+    fn refers_to_challenge(&self, cx: &mut Context<'_>, candidate: &CandidateToken<'_>) -> bool {
         self.login.transaction.is_some()
-            && !self.login.challenges(cx, subject.serial, subject.token).is_empty()
+            && !self.login.challenges(cx, candidate.serial, candidate.token).is_empty()
     }
 
     /// Returns true if the request refers to a transaction that must be confirmed on the phone.
-    fn waits_for_phone(&self, subject: &CandidateToken<'_>) -> bool {
-        let mode = subject.rules().profile().response_mode;
+    fn waits_for_phone(&self, candidate: &CandidateToken<'_>) -> bool {
+        let mode = candidate.rules().profile().response_mode;
         mode == ResponseMode::OnPhone && !self.login.is_from_phone() && self.login.transaction.is_some()
     }
 
@@ -307,10 +311,10 @@ impl<'a> TokenChecker<'a> {
     }
 
     /// Returns the challenges that can be answered, newest first.
-    fn open_challenges(&self, cx: &mut Context<'_>, subject: &CandidateToken<'_>) -> Vec<StoredChallenge> {
-        let rules = subject.rules();
+    fn open_challenges(&self, cx: &mut Context<'_>, candidate: &CandidateToken<'_>) -> Vec<StoredChallenge> {
+        let rules = candidate.rules();
         let settings = &self.configuration.settings;
-        let mut found = self.login.challenges(cx, subject.serial, subject.token);
+        let mut found = self.login.challenges(cx, candidate.serial, candidate.token);
         found.retain(|challenge| {
             challenge.record.open && rules.may_answer(settings, challenge.record.received_count)
         });
@@ -535,7 +539,7 @@ impl<'a> TokenChecker<'a> {
 }
 
 /// Checks a login against the tokens. Input with encoding errors is rejected, unless the policy ignores the PIN.
-pub(crate) fn check_unless_garbled(
+pub(crate) fn check_if_decodable(
     cx: &mut Context<'_>,
     login: LoginInput<'_>,
     serials: &[Serial],

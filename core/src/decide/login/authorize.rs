@@ -33,18 +33,18 @@ pub(crate) struct LoginUser {
     /// The default realm, for requests without a user.
     default_realm: Option<RealmName>,
     /// Whether this is an admin sign-in. If so, only policies that explicitly name the admin realm apply.
-    signs_in_as_administrator: bool,
+    is_admin_login: bool,
 }
 
 impl LoginUser {
     pub(crate) fn anonymous(cx: &mut Context<'_>) -> Self {
         let default_realm = cx.view.configuration().settings.default_realm();
-        Self { resolution: UserResolution::NoUser, default_realm, signs_in_as_administrator: false }
+        Self { resolution: UserResolution::NoUser, default_realm, is_admin_login: false }
     }
 
     /// Wraps an administrator whose password has been verified.
     pub(super) const fn administrator(user: KnownUser) -> Self {
-        Self { resolution: UserResolution::Known(user), default_realm: None, signs_in_as_administrator: true }
+        Self { resolution: UserResolution::Known(user), default_realm: None, is_admin_login: true }
     }
 
     fn policy_value<T: ActionValue>(
@@ -52,7 +52,7 @@ impl LoginUser {
         cx: &mut Context<'_>,
         action: &Action<T>,
     ) -> Result<Option<T>, Stop> {
-        match self.signs_in_as_administrator {
+        match self.is_admin_login {
             true => value_for_entry_point(cx, EntryPoint::Admin, action, self.policy_subject()),
             false => value(cx, action, self.policy_subject()),
         }
@@ -77,8 +77,9 @@ impl LoginUser {
         if target.realm == Some(&RealmName::normalized(&realm)) {
             return Ok(login_user);
         }
-        let mapped = UserParams { user: login, realm: Some(realm.into()), res_conf: params.res_conf.clone() };
-        Ok(Self { resolution: identify(cx, &mapped)?, ..login_user })
+        let mapped_params =
+            UserParams { user: login, realm: Some(realm.into()), res_conf: params.res_conf.clone() };
+        Ok(Self { resolution: identify(cx, &mapped_params)?, ..login_user })
     }
 
     /// Like [`Self::find`], for a request that may answer a challenge.
@@ -171,11 +172,11 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result
         return Ok(false);
     }
     let configuration = cx.view.configuration();
-    let is_limited = match login_user.signs_in_as_administrator {
+    let is_restricted = match login_user.is_admin_login {
         true => configuration.policies.mentions_realm(&AUTHORIZE, ADMIN_REALM),
         false => configuration.policies.mentions(Scope::Authorization, AUTHORIZE.name),
     };
-    if !is_limited {
+    if !is_restricted {
         return Ok(true);
     }
     if is_set(cx, &AUTHORIZE, login_user.policy_subject())? {

@@ -160,8 +160,8 @@ fn unique_match(
 
 /// Records the matched token as a precondition. Returns `None` if it has changed.
 fn require_unchanged(cx: &mut Context<'_>, hit: TokenMatch) -> Option<TokenMatch> {
-    let is_same = cx.view.token(&hit.serial).as_ref() == Some(&hit.token);
-    (is_same && cx.view.usage(&hit.serial) == hit.usage).then_some(hit)
+    let is_unchanged = cx.view.token(&hit.serial).as_ref() == Some(&hit.token);
+    (is_unchanged && cx.view.usage(&hit.serial) == hit.usage).then_some(hit)
 }
 
 /// Applies `autoassignment_forward`: finds the unassigned `remote` token whose server accepts the full credential.
@@ -194,7 +194,7 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
         let (digits, prepends) = (token.digits, settings.prepends_pin());
         let parts = Split::by_mode(submitted.expose(), OtpPinMode::TokenPin, digits, prepends);
         let pin = SecretText::from(parts.pin);
-        candidates.push((question, TokenMatch { serial, token, usage, proof: Proof::UNCOUNTED, pin }));
+        candidates.push((question, TokenMatch { serial, token, usage, proof: Proof::NO_COUNTER, pin }));
     }
     let mut claims = Vec::with_capacity(candidates.len());
     for (question, hit) in candidates {

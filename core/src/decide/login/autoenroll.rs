@@ -180,13 +180,13 @@ fn enroll(
     draft.token.realms = vec![user.realm.clone()];
     check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
-    let stored_as = PinStorage { reversible: false, realms: &draft.token.realms };
+    let storage = PinStorage { reversible: false, realms: &draft.token.realms };
     draft.token.pin = match notification_provider(cx, user)? {
-        None => stored_pin(cx, &scope, &serial, password, stored_as)?,
+        None => stored_pin(cx, &scope, &serial, password, storage)?,
         Some(provider) => {
             let pin = mailed_pin(cx, &scope)?;
             send_pin_email(cx, provider, user, (&serial, &pin))?;
-            stored_pin(cx, &scope, &serial, &pin, stored_as)?
+            stored_pin(cx, &scope, &serial, &pin, storage)?
         }
     };
     token_type.rules().enroll(cx, init, &mut draft)?;

@@ -5,7 +5,7 @@
 use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::forward_server::is_forwarded;
 use super::token_ownership::Enrollment;
-use super::tokenless_user::rules_without_token;
+use super::tokenless_user::tokenless_rules;
 use super::verdict::UsedToken;
 use crate::context::{Context, Request};
 use crate::decide::directory::account_status::BlockReason;
@@ -168,7 +168,7 @@ impl Request for Diagnose {
         if login_user.resolution == UserResolution::NoUser {
             return Err(Refusal::MissingParameter("user").into());
         }
-        if !granted.has_user(cx, &self.user, &login_user.resolution) {
+        if !granted.covers_user(cx, &self.user, &login_user.resolution) {
             return Err(user_access_denied(&admin::SHOW, &self.user));
         }
         let diagnosis = Diagnosis { can_view_audit_log: can_view_audit, ..diagnose(cx, &login_user)? };
@@ -216,7 +216,7 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
                 DiagnosisReason::ResolverUnavailable
             } else {
                 let owned = Enrollment::of(cx, user)?.any;
-                rules = rules_without_token(cx, user, owned)?;
+                rules = tokenless_rules(cx, user, owned)?;
                 DiagnosisReason::NoToken
             }
         }
@@ -248,7 +248,7 @@ fn diagnose_tokens(
         let usage_context = UsageContext { now, realm: Some(&user.realm), entry: EntryPoint::Validate };
         let reason = match find_unusable_reason(&token, &usage, usage_context) {
             Ok(Some(UnusableReason::Inactive) | None)
-                if !token.token_type.rules().is_connected(&token.info) =>
+                if !token.token_type.rules().has_paired_device(&token.info) =>
             {
                 DiagnosisReason::Unpaired
             }

@@ -167,7 +167,7 @@ fn verify_signature(
 ) -> Result<(Serial, Arc<TokenV1>), Refusal> {
     let serial = Serial::from(serial);
     let token = cx.view.token(&serial);
-    let token = token.filter(|token| Phone { serial: &serial, token }.has_signed(text, signature));
+    let token = token.filter(|token| Phone { serial: &serial, token }.verify_signature(text, signature));
     // Use one message for both failures, to prevent serial enumeration.
     token.map(|token| (serial, token)).ok_or_else(|| Refusal::Other(INVALID_SIGNATURE_MESSAGE.to_owned()))
 }
@@ -278,7 +278,7 @@ impl PrivacyideaPushResponse {
             Some(answer) => format!("{}|{}|{answer}", self.nonce, self.serial),
             None => format!("{}|{}", self.nonce, self.serial),
         };
-        !self.declines && phone.has_signed(&text, &self.signature)
+        !self.declines && phone.verify_signature(&text, &self.signature)
     }
 }
 

@@ -23,7 +23,7 @@ use crate::user::TransactionId;
 
 pub const ACTION: &str = "validate/radius";
 /// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for proxies.
-const ATTRIBUTES_MAX: usize = PACKET_MAX - 512;
+const ATTRIBUTE_BYTES_MAX: usize = PACKET_MAX - 512;
 /// Maximum prompt length in bytes.
 const PROMPT_MAX: usize = 1000;
 
@@ -148,7 +148,7 @@ fn attributes(
                     return Ok(Err(format!("invalid value for {}: expected {expected}", template.name)));
                 }
             }
-            if bytes > ATTRIBUTES_MAX {
+            if bytes > ATTRIBUTE_BYTES_MAX {
                 return Ok(Err(
                     "too large for one packet; filter groups with a pattern such as {groups:vpn-*}"
                         .to_owned(),

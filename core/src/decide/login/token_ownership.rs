@@ -81,7 +81,7 @@ impl Enrollment {
         found.search_realm(cx, user)?;
         // Local administrators must be able to sign in while a directory in their realm is down.
         if cx.resolver_unavailable && !user.is_administrator() {
-            found.raise_ownership(TokenOwnership::Unknown, true);
+            found.merge_ownership(TokenOwnership::Unknown, true);
         }
         found.search_other_realms(cx, user)?;
         Ok(found)
@@ -122,10 +122,10 @@ impl Enrollment {
                 LoginMatch::One(UserLookup::Entry(entry)) => {
                     let same_name = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
                     tokens(cx, &same_name).iter().for_each(|(_, token)| {
-                        self.raise_ownership(TokenOwnership::Unknown, is_finished(token));
+                        self.merge_ownership(TokenOwnership::Unknown, is_finished(token));
                     });
                 }
-                LoginMatch::Ambiguous => self.raise_ownership(TokenOwnership::Unknown, true),
+                LoginMatch::Ambiguous => self.merge_ownership(TokenOwnership::Unknown, true),
                 LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable) => {}
             }
             if alias_has_tokens(cx, user, &same_id)? {
@@ -151,10 +151,10 @@ impl Enrollment {
 
     /// Adds the tokens that the person has in a resolver of this realm.
     fn add_owner_tokens(&mut self, cx: &mut Context<'_>, user: &KnownUser, owner: &Owner) {
-        let own_realms = realms_of(cx, owner);
+        let owner_realms = realms_of(cx, owner);
         for (serial, token) in tokens(cx, owner) {
             let in_other_realm = !token.realms.contains(&user.realm)
-                && token.realms.iter().any(|realm| own_realms.contains(realm));
+                && token.realms.iter().any(|realm| owner_realms.contains(realm));
             if token.realms.is_empty() || token.realms.contains(&user.realm) {
                 self.in_realm.push(serial.clone());
             }
@@ -166,13 +166,13 @@ impl Enrollment {
     }
 
     fn add(&mut self, ownership: TokenOwnership, (serial, token): (Serial, Arc<TokenV1>)) {
-        self.raise_ownership(ownership, is_finished(&token));
+        self.merge_ownership(ownership, is_finished(&token));
         if ownership == TokenOwnership::OtherRealms && is_finished(&token) {
             self.in_other_realms.push((serial, token));
         }
     }
 
-    fn raise_ownership(&mut self, ownership: TokenOwnership, is_finished: bool) {
+    fn merge_ownership(&mut self, ownership: TokenOwnership, is_finished: bool) {
         self.any = self.any.max(ownership);
         if is_finished {
             self.completed = self.completed.max(ownership);

@@ -101,7 +101,7 @@ fn find_bypass(
 
 /// Returns the settings and policy actions that may admit a user with no token in this realm, in evaluation order.
 /// The list ends at the first rule that always decides the login.
-pub(super) fn rules_without_token(
+pub(super) fn tokenless_rules(
     cx: &mut Context<'_>,
     user: &KnownUser,
     ownership: TokenOwnership,

@@ -9,7 +9,7 @@ use crate::decide::login::verdict::UsedToken;
 use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
-use super::attempt::{LoginInput, check_unless_garbled};
+use super::attempt::{LoginInput, check_if_decodable};
 use super::authorize::{LoginUser, add_detail};
 use super::offline;
 use super::validate::filter_by_type;
@@ -95,7 +95,7 @@ impl Request for CheckTransaction {
         };
         let verdict = match super::autoenroll::continue_enrollment(cx, auth, &last, requested, submitted)? {
             Some(verdict) => verdict,
-            None => check_unless_garbled(cx, login, &serials)?,
+            None => check_if_decodable(cx, login, &serials)?,
         };
         let used = verdict.token.as_ref().filter(|_| verdict.accepted);
         let serial = used.map_or(last, |used| used.serial.clone());
@@ -122,13 +122,13 @@ fn challenged_serials(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: 
     let mut serials = Vec::new();
     for StoredChallenge { record, .. } in challenge::find_by_transaction(cx, transaction) {
         let Some(token) = cx.view.token(&record.serial) else { continue };
-        let answerable = origin::answerable(
+        let challenges = origin::eligible_challenges(
             cx,
             (auth, Responder::ClientOrApp),
             (&record.serial, &token),
             Some(transaction),
         );
-        if !answerable.is_empty() && !serials.contains(&record.serial) {
+        if !challenges.is_empty() && !serials.contains(&record.serial) {
             serials.push(record.serial.clone());
         }
     }
@@ -291,7 +291,7 @@ impl Request for CheckYubikey {
         } else {
             let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
             let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
-            check_unless_garbled(cx, login, &serials)?
+            check_if_decodable(cx, login, &serials)?
         };
         let anonymous = LoginUser::anonymous(cx);
         let used = verdict.token.clone();

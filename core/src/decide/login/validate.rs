@@ -13,7 +13,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use self::by_serial::find_by_serial;
-use super::attempt::{LoginInput, accept_with_detail, check_unless_garbled, trigger};
+use super::attempt::{LoginInput, accept_with_detail, check_if_decodable, trigger};
 use super::auth_cache::CacheSlot;
 use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
 pub use super::check_request::Check;
@@ -158,7 +158,7 @@ impl Check {
     }
 
     fn push_wait_seconds(cx: &mut Context<'_>, verdict: &Verdict) -> Result<Option<u64>, Stop> {
-        let Some(token) = verdict.tap_challenge().and_then(|challenge| cx.view.token(&challenge.serial))
+        let Some(token) = verdict.one_tap_challenge().and_then(|challenge| cx.view.token(&challenge.serial))
         else {
             return Ok(None);
         };
@@ -196,7 +196,7 @@ impl Check {
             return Ok(Verdict::default());
         };
         let login = self.login_input(cx, user, submitted);
-        check_unless_garbled(cx, login, &serials)
+        check_if_decodable(cx, login, &serials)
     }
 
     /// Returns the user's tokens, filtered by serial and type. Unlike in LinOTP, another user's token is never
@@ -318,7 +318,7 @@ impl CheckSerial {
         }
         // Omit the user, so that only the token's realms apply.
         let login = self.0.login_input(cx, None, submitted);
-        check_unless_garbled(cx, login, &serials)
+        check_if_decodable(cx, login, &serials)
     }
 }
 
@@ -342,8 +342,8 @@ fn only_token(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Optio
 /// resolvers, since the user may exist in one of those.
 fn handle_unknown_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Verdict {
     let is_administrator = user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM);
-    let is_certain = !cx.resolver_unavailable && params.resolver().is_none();
-    if cx.view.configuration().settings.passes_unknown_users() && is_certain && !is_administrator {
+    let is_conclusive = !cx.resolver_unavailable && params.resolver().is_none();
+    if cx.view.configuration().settings.passes_unknown_users() && is_conclusive && !is_administrator {
         return accept_with_detail(cx, "authenticated by PassOnUserNotFound");
     }
     cx.note_failure(FailureReason::UnknownUser);

@@ -43,18 +43,18 @@ impl Verdict {
 
     /// Returns the push challenge to wait for, and the timeout in seconds.
     #[must_use]
-    pub fn awaited_push(&self) -> Option<(&ChallengedToken, u64)> {
-        self.tap_challenge().zip(self.wait)
+    pub fn pending_push(&self) -> Option<(&ChallengedToken, u64)> {
+        self.one_tap_challenge().zip(self.wait)
     }
 
     /// Returns a push challenge that the user can approve with a single tap. Other kinds cannot be awaited, because the
     /// user must first see the letter or prompt in the reply.
-    pub(super) fn tap_challenge(&self) -> Option<&ChallengedToken> {
-        let is_tap = |token: &&ChallengedToken| {
+    pub(super) fn one_tap_challenge(&self) -> Option<&ChallengedToken> {
+        let is_one_tap = |token: &&ChallengedToken| {
             token.effective_type() == Some(TokenType::Push)
                 && parse_push_prompt(&token.message) == ("", false)
         };
-        self.challenges().iter().find(is_tap)
+        self.challenges().iter().find(is_one_tap)
     }
 
     /// Removes a challenge whose message could not be delivered.

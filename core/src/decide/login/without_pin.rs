@@ -7,7 +7,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::login::attempt::check_unless_garbled;
+use crate::decide::login::attempt::check_if_decodable;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
@@ -47,7 +47,7 @@ pub(crate) fn check(
     transaction: Option<&str>,
 ) -> Result<Verdict, Stop> {
     let login = LoginInput { transaction, is_second_step: true, ..LoginInput::new(auth, response) };
-    let [serial] = serials else { return check_unless_garbled(cx, login, serials) };
+    let [serial] = serials else { return check_if_decodable(cx, login, serials) };
     let Some(token) = cx.view.token(serial) else {
         cx.note_failure(FailureReason::NoMatchingToken);
         return Ok(Verdict::default());
@@ -57,7 +57,7 @@ pub(crate) fn check(
     if is_first_use {
         change_token(cx, serial, |token| token.active = true);
     }
-    let verdict = check_unless_garbled(cx, LoginInput { submitted, ..login }, serials)?;
+    let verdict = check_if_decodable(cx, LoginInput { submitted, ..login }, serials)?;
     if let Some(user) = auth.user.filter(|_| is_first_use && verdict.accepted) {
         pending::finish(cx, user, serial)?;
     } else if is_first_use {

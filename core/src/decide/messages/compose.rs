@@ -240,8 +240,8 @@ pub fn providers_in_policy(policy: &Policy, channel: Channel) -> Vec<&str> {
 #[must_use]
 pub fn policies_using_provider(policies: &PolicySet, channel: Channel, provider: &str) -> Vec<PolicyName> {
     let active = policies.iter().filter(|policy| policy.fields.active);
-    let referencing = active.filter(|policy| providers_in_policy(policy, channel).contains(&provider));
-    referencing.map(|policy| policy.name.clone()).collect()
+    let matches = active.filter(|policy| providers_in_policy(policy, channel).contains(&provider));
+    matches.map(|policy| policy.name.clone()).collect()
 }
 
 /// The failure reason when no provider accepted an OTP message.

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::token_counts::{Counts, TokenCounter, TokenStatus, each_token_in_realm, is_in_realm};
+use super::token_counts::{Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm};
 use crate::audit::{HistoryRow, ReportRowV1};
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::local_time;
@@ -116,7 +116,7 @@ fn count(
     }
     let changed: BTreeSet<&str> = changes.iter().map(|change| change.serial.as_str()).collect();
     let mut tally = TokenCounter::default();
-    each_token_in_realm(state, realm, &mut |serial, token| {
+    for_each_token_in_realm(state, realm, &mut |serial, token| {
         if !changed.contains(serial) {
             tally.add(statuses, token);
         }
@@ -239,8 +239,8 @@ impl Request for DeleteReports {
         let mut floors = ReportFloorsV1::clone(&deletion_watermarks(cx));
         let mut count = 0;
         for (series, numbers) in self.rows.iter().filter(|((realm, _), _)| realms.contains(realm)) {
-            let floor = floors.deleted.get(series).copied().unwrap_or_default();
-            let new = numbers.iter().filter(|number| **number > floor);
+            let watermark = floors.deleted.get(series).copied().unwrap_or_default();
+            let new = numbers.iter().filter(|number| **number > watermark);
             count += u64::try_from(new.clone().count()).unwrap_or(u64::MAX);
             if let Some(last) = new.max() {
                 floors.deleted.insert(series.clone(), *last);

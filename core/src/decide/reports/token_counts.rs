@@ -65,7 +65,7 @@ impl TokenStatus {
 
     /// Returns true if `text` combines mutually exclusive states, such as `active&inactive`.
     #[must_use]
-    pub fn is_contradiction(text: &str) -> bool {
+    pub fn is_contradictory(text: &str) -> bool {
         let words: Vec<&str> = text.split('&').map(str::trim).collect();
         let has = |both: [&str; 2]| both.iter().all(|one| words.contains(one));
         words.iter().all(|word| !word.starts_with("total") && Self::parse(word).is_some())
@@ -131,16 +131,16 @@ pub(crate) fn is_in_realm(token: &TokenHead<'_>, realm: &RealmName) -> bool {
 
 type TokenVisitor<'a> = &'a mut dyn FnMut(&str, &TokenHead<'_>);
 
-pub(crate) fn each_token(state: &dyn StateRead, visit: TokenVisitor<'_>) {
+pub(crate) fn for_each_token(state: &dyn StateRead, visit: TokenVisitor<'_>) {
     state.tokens("", &mut |serial, _, token, _| {
         visit(serial, &token);
         ControlFlow::Continue(())
     });
 }
 
-pub(crate) fn each_token_in_realm(state: &dyn StateRead, realm: &RealmName, visit: TokenVisitor<'_>) {
+pub(crate) fn for_each_token_in_realm(state: &dyn StateRead, realm: &RealmName, visit: TokenVisitor<'_>) {
     if realm.as_str() == NO_REALM {
-        return each_token(state, &mut |serial, token| {
+        return for_each_token(state, &mut |serial, token| {
             if token.realms.is_empty() {
                 visit(serial, token);
             }

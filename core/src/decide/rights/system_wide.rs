@@ -146,7 +146,7 @@ mod tests {
         for scope in Scope::ALL {
             let mut state = as_root();
             add_policy_for(&mut state, "p", scope.name(), "*", "somebody");
-            let restricting = [
+            let admin_scopes = [
                 Scope::Admin,
                 Scope::Audit,
                 Scope::Cluster,
@@ -155,7 +155,7 @@ mod tests {
                 Scope::System,
                 Scope::Tools,
             ];
-            let expected: &[&str] = if restricting.contains(&scope) { &[] } else { &ALL };
+            let expected: &[&str] = if admin_scopes.contains(&scope) { &[] } else { &ALL };
             assert_eq!(allowed_actions(&mut state), expected, "{scope}");
         }
     }

@@ -99,7 +99,7 @@ impl Request for SplitSelection {
         let mut forbidden = None;
         let mut count = 0;
         scan(cx, pattern, None, &mut |serial, token| {
-            if forbidden.is_none() && !rights.iter().all(|granted| granted.has_token_head(token)) {
+            if forbidden.is_none() && !rights.iter().all(|granted| granted.covers_token_head(token)) {
                 let after = parts.last().and_then(|part| part.last.clone());
                 forbidden = Some(SerialRange { after, last: Some(serial.into()) });
             }
@@ -192,10 +192,10 @@ impl Selection {
 }
 
 /// Returns the existing tokens that match a serial, in which `*` is a wildcard.
-fn select_by_serial(cx: &mut Context<'_>, requested: &str, part: Option<&SerialRange>) -> Vec<Serial> {
+fn select_by_serial(cx: &mut Context<'_>, requested: &str, range: Option<&SerialRange>) -> Vec<Serial> {
     let mut candidates = Vec::new();
     if requested.contains('*') {
-        scan(cx, requested, part, &mut |serial, _| candidates.push(serial.into()));
+        scan(cx, requested, range, &mut |serial, _| candidates.push(serial.into()));
     } else {
         candidates.push(Serial::from(requested));
     }
@@ -234,8 +234,8 @@ pub(crate) fn audit_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(
         return Ok(());
     }
     let Some(first) = serials.first().and_then(|serial| cx.view.token(serial)) else { return Ok(()) };
-    let is_same = |token: Arc<TokenV1>| token.owner == first.owner && token.realms == first.realms;
-    if !serials.iter().all(|serial| cx.view.token(serial).is_none_or(is_same)) {
+    let matches_first = |token: Arc<TokenV1>| token.owner == first.owner && token.realms == first.realms;
+    if !serials.iter().all(|serial| cx.view.token(serial).is_none_or(matches_first)) {
         return Ok(());
     }
     audit_realms(&mut cx.audit, &first);

@@ -60,11 +60,11 @@ fn lost_token_access(policies: &PolicySet) -> Vec<String> {
     for policy in admin_policies(policies).filter(|policy| policy.scope == Some(Scope::Admin)) {
         let realms = names(&policy.fields.realm);
         let set_policies = || policies_granting(policies, Scope::Admin, Some(admin::SET.name));
-        let covering = set_policies().filter(|other| {
+        let realm_policies = set_policies().filter(|other| {
             let other_realms = names(&other.fields.realm);
             other_realms.contains("*") || other_realms.is_superset(&realms)
         });
-        let Some(users) = Grantees::of(covering).missing(&policy.fields.user) else { continue };
+        let Some(users) = Grantees::of(realm_policies).missing(&policy.fields.user) else { continue };
         // A policy for specific users shadows wildcard policies, so it must include their realms too.
         let wildcard_policies = set_policies().filter(|other| names(&other.fields.user).contains("*"));
         let realms: BTreeSet<&str> = realms

@@ -167,13 +167,13 @@ impl SelfServiceAction for ShowAccount {
                 named_value::<i64>(cx, Scope::Enrollment, &max_token_of_type(token_type.name()), target)?;
             type_limits.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
-        let has_domain = value(cx, &FIDO2_RP_ID, target)?.is_some();
+        let has_rp_id = value(cx, &FIDO2_RP_ID, target)?.is_some();
         let is_offered = |token_type: &TokenType| {
             actions.contains(rights::enroll_action(*token_type).as_str())
                 && rights::activate_action(*token_type).is_none_or(|right| actions.contains(right))
-                && (has_domain || *token_type != TokenType::Fido2)
+                && (has_rp_id || *token_type != TokenType::Fido2)
         };
-        let specific = rights::most_specific_actions(cx, target)?;
+        let most_specific = rights::most_specific_actions(cx, target)?;
         Ok(Box::new(Account {
             login_page: LoginPageInfo::of(cx)?,
             user: session.user.clone(),
@@ -181,7 +181,11 @@ impl SelfServiceAction for ShowAccount {
             tokens: own_tokens(cx, session)?,
             second_factors: session.second_factors(cx).map(|tokens| to_own_tokens(cx, tokens))?,
             types: TokenType::ALL.iter().copied().filter(is_offered).collect(),
-            advertised_actions: actions.iter().copied().filter(|name| specific.contains(*name)).collect(),
+            advertised_actions: actions
+                .iter()
+                .copied()
+                .filter(|name| most_specific.contains(*name))
+                .collect(),
             actions,
             values,
             tokens_max: value(cx, &MAXTOKEN, target)?.filter(|limit| *limit >= 0),

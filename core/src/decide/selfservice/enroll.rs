@@ -75,7 +75,7 @@ impl SelfServiceAction for EnrollmentStep {
             }
             Self::Register { serial, attestation, pin } => {
                 let (serial, token) = pending_token(cx, session, serial.as_deref())?;
-                session.require_can_finish(cx, &token)?;
+                session.authorize_completion(cx, &token)?;
                 set_first_pin(cx, session, (&serial, &token), pin.as_ref())?;
                 pending::register(
                     cx,

@@ -20,7 +20,7 @@ use crate::record::{Pin, TokenV1};
 use crate::secret::{Purpose, SecretText};
 use crate::settings::Settings;
 use crate::user::Serial;
-use crate::user_input::composed;
+use crate::user_input::to_nfc;
 
 /// Character classes, in the order they are tested. All other characters are in class `o`. The hyphen does not count as
 /// special, because LinOTP's pattern treats `;-_` as a range.
@@ -53,7 +53,7 @@ impl PinRule {
 
     pub(super) fn check(&self, settings: &Settings, pin: &SecretText) -> Result<(), Refusal> {
         let invalid = |problem: String| Err(Refusal::InvalidPin(problem));
-        let pin = composed(pin.expose());
+        let pin = to_nfc(pin.expose());
         let length = pin.chars().count();
         if length < self.min_length {
             return invalid(format!(
@@ -89,8 +89,8 @@ fn char_classes(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusa
         let pattern = UnanchoredRegex::parse(settings.text(&key).unwrap_or(fallback));
         patterns.push((group, pattern.map_err(|error| Refusal::Other(format!("setting {key}: {error}")))?));
     }
-    let classify = |letter: char| {
-        let found = patterns.iter().find(|(_, pattern)| pattern.is_match(letter.encode_utf8(&mut [0; 4])));
+    let classify = |ch: char| {
+        let found = patterns.iter().find(|(_, pattern)| pattern.is_match(ch.encode_utf8(&mut [0; 4])));
         found.map_or('o', |(group, _)| *group)
     };
     Ok(pin.chars().map(classify).collect())

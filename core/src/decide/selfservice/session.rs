@@ -104,8 +104,8 @@ impl Session {
             realm: Some(record.realm.to_string()),
             res_conf: None,
         };
-        let is_same = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
-        let Some(user) = identify(cx, &params)?.known().ok().flatten().filter(is_same) else {
+        let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
+        let Some(user) = identify(cx, &params)?.known().ok().flatten().filter(owns_session) else {
             let unavailable = Refusal::Other("the resolver is unavailable".to_owned());
             return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
         };
@@ -237,7 +237,7 @@ impl Session {
     }
 
     /// Fails if the enrollment was started with only a password and the user has since gained a second factor.
-    pub(super) fn require_can_finish(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
+    pub(super) fn authorize_completion(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
         if self.record.confirmed_at.is_some() || EnrollmentOrigin::Administrator.is_origin_of(token) {
             return Ok(());
         }

@@ -208,16 +208,16 @@ impl VerifyFactor {
             .into());
         };
         if !session.is_enrolling(serial, token) {
-            self.require_right(cx, session, token)?;
+            self.check_permission(cx, session, token)?;
         } else if !matches!(self.step, VerifyStep::Challenge) || responds_out_of_band(token.token_type) {
-            session.require_can_finish(cx, token)?;
+            session.authorize_completion(cx, token)?;
             // The PIN is submitted with the final form.
             set_first_pin(cx, session, (serial, token), self.pin.as_ref())?;
         }
         Ok(cx.view.token(serial).map(|token| (serial.clone(), token)).into_iter().collect())
     }
 
-    fn require_right(&self, cx: &mut Context<'_>, session: &Session, token: &TokenV1) -> Result<(), Stop> {
+    fn check_permission(&self, cx: &mut Context<'_>, session: &Session, token: &TokenV1) -> Result<(), Stop> {
         let unsupported =
             Refusal::Unsupported { operation: "activation", token_type: token.token_type.name() };
         let is_unfinished = token.token_type.rules().pending_state(&token.info).is_some();
@@ -300,13 +300,13 @@ impl VerifyFactor {
             let check = Check { pass: Some(submitted.clone()), ..Check::default() };
             return Ok(try_forward_without_token(cx, &session.user, &check)?.unwrap_or_default());
         }
-        let is_foreign = transaction.is_some()
+        let is_other_transaction = transaction.is_some()
             && transaction != session.record.pending_challenge.as_ref().map(TransactionId::as_str);
         // An approved push authenticates anyone who supplies its transaction id, regardless of the input.
         let is_push = tokens
             .iter()
             .any(|(_, token)| without_pin::effective_token(cx, token).token_type == TokenType::Push);
-        if submitted.expose().trim().is_empty() || (is_foreign && is_push) {
+        if submitted.expose().trim().is_empty() || (is_other_transaction && is_push) {
             cx.note_failure(FailureReason::UnreadableInput);
             return Ok(Verdict::default());
         }
@@ -324,7 +324,7 @@ fn challenges(
     transaction: Option<&str>,
 ) -> Vec<StoredChallenge> {
     let auth = session.auth(cx);
-    origin::answerable(cx, (auth, Responder::Client), token, transaction)
+    origin::eligible_challenges(cx, (auth, Responder::Client), token, transaction)
 }
 
 /// Succeeds if the transaction has been approved on the user's phone.

@@ -7,7 +7,7 @@ use crate::record::{IndexKey, Key};
 use crate::user::TransactionId;
 
 /// Maximum number of attempts to generate an unused ID.
-const TRIES_MAX: u32 = 100;
+const ATTEMPTS_MAX: u32 = 100;
 
 /// Returns an unused numeric id with no leading zero, `suffix_len` digits shorter than the configured length.
 ///
@@ -19,11 +19,11 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<Transact
         let text = format!("TransactionIdLength is {configured}, but must be between 12 and 17");
         return Err(Refusal::Other(text));
     }
-    for _ in 0..TRIES_MAX {
+    for _ in 0..ATTEMPTS_MAX {
         let id = random_numeric_id(&mut cx.random, configured - suffix_len);
-        let unused = cx.view.get(&Key::Challenge(id.clone())).is_none()
+        let is_unused = cx.view.get(&Key::Challenge(id.clone())).is_none()
             && cx.view.index(&IndexKey::ChallengesOfTransaction(id.clone())).is_empty();
-        if unused {
+        if is_unused {
             return Ok(id);
         }
     }

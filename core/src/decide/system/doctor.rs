@@ -12,7 +12,7 @@ mod tests;
 mod tokens;
 
 pub use self::cluster::{
-    BACKUP_DAYS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, NodeFacts, check_cluster,
+    BACKUP_AGE_DAYS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, NodeFacts, check_cluster,
 };
 pub use self::finding::{
     Administrators, Certificate, Finding, PolicyRisk, SafeDefault, Severity, SharedResolver, Tokens,
@@ -61,9 +61,9 @@ impl Request for CheckConfiguration {
 }
 
 fn permissive_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding> {
-    let unknown = settings.passes_unknown_users().then_some(Finding::PassOnUserNotFound);
-    let without_token = settings.passes_users_without_token().then_some(Finding::PassOnUserNoToken);
-    unknown.into_iter().chain(without_token).collect()
+    let unknown_user = settings.passes_unknown_users().then_some(Finding::PassOnUserNotFound);
+    let no_token = settings.passes_users_without_token().then_some(Finding::PassOnUserNoToken);
+    unknown_user.into_iter().chain(no_token).collect()
 }
 
 /// Reports RADIUS clients that may send unsigned requests. TLS clients are exempt, since TLS authenticates packets.

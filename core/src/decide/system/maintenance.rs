@@ -119,9 +119,9 @@ mod tests {
         let Some(Record::HistoryAnchor(anchor)) = record(&state, &Key::HistoryAnchor) else { panic!() };
         assert_eq!((anchor.number, anchor.hash, anchor.at), (9, [9; 32], state.now));
         assert_eq!(state.run(&TrimHistory { number: 12, hash: [1; 32] }), Ok(true));
-        let infos: Vec<&str> = state.audit.iter().map(|row| &*row.info).collect();
+        let messages: Vec<&str> = state.audit.iter().map(|row| &*row.info).collect();
         assert_eq!(
-            infos,
+            messages,
             ["rows 1 to 9 removed", "nothing to remove", "nothing to remove", "rows 10 to 12 removed"]
         );
     }

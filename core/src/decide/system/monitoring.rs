@@ -7,7 +7,7 @@ use super::subscription::{installed_license, license_problem};
 use crate::context::{Context, Request};
 use crate::decide::directory::search_users;
 use crate::decide::reports::token_counts::{
-    Counts, TokenCounter, TokenStatus, each_token, each_token_in_realm, is_in_realm,
+    Counts, TokenCounter, TokenStatus, for_each_token, for_each_token_in_realm, is_in_realm,
 };
 use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
@@ -39,7 +39,7 @@ pub struct TokenStats {
 pub fn parse_statuses(text: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
     let words = text.split(',').map(str::trim).filter(|word| !word.is_empty());
     words
-        .filter(|word| !TokenStatus::is_contradiction(word))
+        .filter(|word| !TokenStatus::is_contradictory(word))
         .map(|word| {
             TokenStatus::parse(word).ok_or_else(|| {
                 let problem = format!(
@@ -63,7 +63,7 @@ impl Request for CountTokens {
         let mut summary = TokenCounter::default();
         let mut tallies: Vec<(RealmName, TokenCounter)> =
             realms.into_iter().map(|realm| (realm, TokenCounter::default())).collect();
-        each_token(cx.view.unrecorded(), &mut |_, token| {
+        for_each_token(cx.view.unrecorded(), &mut |_, token| {
             let mut counted = false;
             for (realm, tally) in &mut tallies {
                 if is_in_realm(token, realm) {
@@ -133,17 +133,18 @@ impl Request for CheckEncryption {
 
     /// Encrypts a test value twice in memory, and checks that the ciphertexts differ and that decryption works.
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        const TEXT: &[u8] = b"testkey";
+        const PLAINTEXT: &[u8] = b"testkey";
         require(cx, &STORAGE_ENCRYPTION)?;
         let keyring = cx.facts.keyring;
         let [first, second] = [cx.random.bytes(), cx.random.bytes()]
-            .map(|nonce| keyring.seal(Purpose::Setting, "testkey", TEXT, nonce));
+            .map(|nonce| keyring.seal(Purpose::Setting, "testkey", PLAINTEXT, nonce));
         let (first, second) = (first?, second?);
-        let opened = keyring.open(Purpose::Setting, "testkey", &first)?;
-        let is_working =
-            first.ciphertext != second.ciphertext && *first.ciphertext != *TEXT && *opened == *TEXT;
-        cx.audit.success = is_working;
-        Ok(is_working)
+        let decrypted = keyring.open(Purpose::Setting, "testkey", &first)?;
+        let passed = first.ciphertext != second.ciphertext
+            && *first.ciphertext != *PLAINTEXT
+            && *decrypted == *PLAINTEXT;
+        cx.audit.success = passed;
+        Ok(passed)
     }
 }
 
@@ -229,7 +230,7 @@ impl Request for CountActiveUsers {
         let mut counts = UserCounts::new();
         for realm in visible {
             let mut owners: BTreeSet<Owner> = BTreeSet::new();
-            each_token_in_realm(state, &realm, &mut |_, token| {
+            for_each_token_in_realm(state, &realm, &mut |_, token| {
                 owners.extend(token.owner.filter(|_| token.active).map(OwnerHead::to_owner));
             });
             let mut resolvers: BTreeMap<String, u64> = BTreeMap::new();
@@ -292,13 +293,13 @@ mod tests {
     #[test]
     fn contradictory_statuses_are_ignored() {
         for status in ["assigned&unassigned", "active & inactive&assigned"] {
-            assert!(TokenStatus::is_contradiction(status), "{status}");
+            assert!(TokenStatus::is_contradictory(status), "{status}");
             let request = CountTokens { realms: "corp".to_owned(), status: status.to_owned() };
             let summary = state().run(&request).unwrap().summary;
             assert_eq!(numbers(&summary), [("total", 2), ("total users", 1)], "{status}");
         }
         for status in ["active&assigned", "active&active", "lost&active&inactive", "total", ""] {
-            assert!(!TokenStatus::is_contradiction(status), "{status}");
+            assert!(!TokenStatus::is_contradictory(status), "{status}");
         }
     }
 

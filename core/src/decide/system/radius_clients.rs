@@ -44,9 +44,9 @@ pub struct SetRadiusClient {
     pub allows_unsigned: Option<bool>,
 }
 
-fn is_valid_name(text: &str, length_max: usize) -> bool {
+fn is_valid_name(text: &str, max_len: usize) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-    (1..=length_max).contains(&text.len()) && text.bytes().all(is_plain)
+    (1..=max_len).contains(&text.len()) && text.bytes().all(is_plain)
 }
 
 impl Request for SetRadiusClient {
@@ -85,8 +85,8 @@ impl Request for SetRadiusClient {
             return Err(Refusal::invalid("address", problem).into());
         }
         cx.audit.success = true;
-        let exception = if allows_unsigned { ", without Message-Authenticator" } else { "" };
-        cx.note(&format!("{} at {}{exception}", new.name, new.addresses().join(" ")));
+        let suffix = if allows_unsigned { ", without Message-Authenticator" } else { "" };
+        cx.note(&format!("{} at {}{suffix}", new.name, new.addresses().join(" ")));
         cx.view.put(Key::RadiusClient(new.name), Record::RadiusClient(new.record));
         Ok(generated)
     }

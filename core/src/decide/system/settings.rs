@@ -44,7 +44,7 @@ const RESERVED_PREFIXES: [(&[&str], &str); 5] = [
     (&["sql_data_model_version"], "this setting is read-only"),
 ];
 
-const TIME_ZONE: &str = "policy_time_zone";
+const TIME_ZONE_KEY: &str = "policy_time_zone";
 
 /// The settings that `system/setDefault` can change.
 const DEFAULTS: [&str; 5] = [
@@ -165,13 +165,13 @@ impl Entry<'_> {
 
 fn writable_key(key: &str) -> Result<&str, Refusal> {
     let stored = stored_key(key);
-    let reserved =
+    let reserved_prefix =
         RESERVED_PREFIXES.iter().find(|(prefixes, _)| prefixes.iter().any(|text| stored.starts_with(text)));
     let problem = if stored.is_empty() {
         "the key must not be empty"
     } else if stored.len() > KEY_MAX {
         "the key must not exceed 255 characters"
-    } else if let Some((_, hint)) = reserved {
+    } else if let Some((_, hint)) = reserved_prefix {
         hint
     } else {
         return Ok(stored);
@@ -204,7 +204,8 @@ impl Request for SetConfig {
             mark_modified(cx);
         }
         cx.audit.success = true;
-        let zone = self.value_of(TIME_ZONE).and_then(|text| Zone::parse(&stored_value(TIME_ZONE, text)));
+        let zone =
+            self.value_of(TIME_ZONE_KEY).and_then(|text| Zone::parse(&stored_value(TIME_ZONE_KEY, text)));
         Ok(SetConfigReply { names, policy_clock: zone.map(|zone| zone.wall_time(cx.facts.now)) })
     }
 }
@@ -334,7 +335,7 @@ mod tests {
         SetConfig::Single { key: key.to_owned(), value, kind, description: None }
     }
 
-    fn bulk(parameters: &[(&str, &str)]) -> SetConfig {
+    fn bulk_request(parameters: &[(&str, &str)]) -> SetConfig {
         SetConfig::Bulk(
             parameters.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect(),
         )
@@ -395,8 +396,8 @@ mod tests {
         state.run(&single("radius.secret", "", "password")).unwrap();
         assert_eq!(get(&mut state, "radius.secret"), None, "an empty secret is not stored");
         state.run(&single("radius.secret", "hidden", "")).unwrap();
-        let returned = get(&mut state, "radius.secret").unwrap();
-        for sent in [returned.as_str(), ""] {
+        let displayed = get(&mut state, "radius.secret").unwrap();
+        for sent in [displayed.as_str(), ""] {
             state.run(&single("radius.secret", sent, "")).unwrap();
             assert_eq!(opened(&state), "hidden");
         }
@@ -408,7 +409,7 @@ mod tests {
     #[test]
     fn bulk_reply_lists_all_parameters_and_masks_secrets() {
         let mut state = TestState::new();
-        let request = bulk(&[
+        let request = bulk_request(&[
             ("DefaultOtpLen", "8"),
             ("pass", "hunter2"),
             ("pass.desc", "a password"),
@@ -433,7 +434,7 @@ mod tests {
         assert_eq!(stored["lone.type"], "text");
         let description = Configuration::load(&state).settings.entry("pass").unwrap().description.clone();
         assert_eq!(&*description, "a password");
-        assert_eq!(state.run(&bulk(&[])), Ok(SetConfigReply::default()));
+        assert_eq!(state.run(&bulk_request(&[])), Ok(SetConfigReply::default()));
     }
 
     /// The test clock is at 20:30 UTC.
@@ -442,7 +443,7 @@ mod tests {
         let mut state = TestState::new();
         for (request, hour) in [
             (single("policy_time_zone", "UTC+1", ""), 21),
-            (bulk(&[("linotp.policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3")]), 21),
+            (bulk_request(&[("linotp.policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3")]), 21),
             (single("policy_time_zone", "EST5EDT,M3.2.0,M11.1.0", ""), 15),
         ] {
             let clock = state.run(&request).unwrap().policy_clock.unwrap();
@@ -464,12 +465,12 @@ mod tests {
         let mut state = TestState::new();
         for (key, kind) in [("a", "password"), ("linotp.b", "encrypted_data")] {
             state.run(&single(key, "hunter2", kind)).unwrap();
-            let returned = get(&mut state, key).unwrap();
-            let (nonce, ciphertext) = returned.split_once(':').unwrap();
+            let displayed = get(&mut state, key).unwrap();
+            let (nonce, ciphertext) = displayed.split_once(':').unwrap();
             assert_eq!(HEXLOWER.decode(nonce.as_bytes()).unwrap().len(), 12);
             // GCM ciphertext is as long as the plaintext, and the tag is 16 bytes.
             assert_eq!(HEXLOWER.decode(ciphertext.as_bytes()).unwrap().len(), 7 + 16);
-            assert_eq!(get(&mut state, &format!("enclinotp.{}", stored_key(key))), Some(returned));
+            assert_eq!(get(&mut state, &format!("enclinotp.{}", stored_key(key))), Some(displayed));
             let configuration = Configuration::load(&state);
             let SettingValue::Secret(sealed) = &configuration.settings.entry(key).unwrap().value else {
                 panic!("{key} is not sealed");
@@ -500,7 +501,7 @@ mod tests {
             (&long, "v"),
         ];
         for (key, value) in table {
-            for request in [single(key, value, ""), bulk(&[("aaa", "1"), (key, value)])] {
+            for request in [single(key, value, ""), bulk_request(&[("aaa", "1"), (key, value)])] {
                 let refusal = state.run(&request);
                 assert!(matches!(refusal, Err(Refusal::InvalidParameter { .. })), "{key}: {refusal:?}");
                 assert!(all(&mut state).is_empty(), "{key}");

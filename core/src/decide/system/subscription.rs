@@ -15,7 +15,7 @@ use crate::settings::Settings;
 use crate::time::{DateTime, UnixMillis};
 
 /// Setting that holds the hex-encoded file.
-const LICENSE: &str = "license";
+const LICENSE_KEY: &str = "license";
 /// For licenses that expire N days after installation, this setting holds the signature prefix and installation date.
 const INSTALL_DATE_KEY: &str = "license_duration";
 /// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
@@ -53,7 +53,7 @@ pub struct Subscription {
 /// Returns the installed license, or `None` if it is missing or cannot be parsed.
 #[must_use]
 pub fn installed_license(settings: &Settings) -> Option<License> {
-    let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENSE)?.trim().as_bytes()).ok()?;
+    let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENSE_KEY)?.trim().as_bytes()).ok()?;
     License::parse(&String::from_utf8_lossy(&bytes)).ok()
 }
 
@@ -121,7 +121,7 @@ impl Request for SetSupport {
         if let Some(problem) = license_problem(cx, &license)? {
             return Err(refuse(&problem).into());
         }
-        set_plain(cx, LICENSE, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
+        set_plain(cx, LICENSE_KEY, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
         set_secret(cx, INSTALL_DATE_KEY, &format!("{}:{}", signature_prefix(&license), format_date(day)))?;
         mark_modified(cx);
         cx.audit.success = true;

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn both_tokens_have_to_exist() {
+    fn both_tokens_must_exist() {
         let unknown = |serial: &str| Err(Refusal::UnknownSerial(serial.to_owned()));
         assert_eq!(state().run(&CopyPin(pair("H9", "H2"))), unknown("H9"));
         assert_eq!(state().run(&CopyUser(pair("H1", "H9"))), unknown("H9"));

@@ -57,7 +57,7 @@ impl Request for SerialByOtp {
         let granted = require_realm(cx, &admin::GET_SERIAL, search_realm.as_ref())?;
         let mut hits = self.matching_tokens(cx, otp.expose(), requested, realm.as_ref());
         // Ignore tokens that the caller cannot access. An error would reveal their existence and serials.
-        hits.retain(|(_, token)| granted.has_token(token));
+        hits.retain(|(_, token)| granted.covers_token(token));
         let serials: Vec<Serial> = hits.iter().map(|(serial, _)| serial.clone()).collect();
         audit_tokens(cx, &serials)?;
         let (serial, token) = match hits.as_slice() {

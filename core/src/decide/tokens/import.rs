@@ -168,7 +168,7 @@ impl ImportBatch {
         let serial = serial::parse(serial)?;
         let configuration = cx.view.configuration();
         let stored = cx.view.token(&serial);
-        if stored.as_ref().is_some_and(|token| !target.import.has_token(token)) {
+        if stored.as_ref().is_some_and(|token| !target.import.covers_token(token)) {
             return Err(denied(admin::IMPORT.name, &format!("token {serial}")));
         }
         let mut draft = init.draft(cx, token_type, &serial, &configuration.settings)?;
@@ -190,17 +190,11 @@ impl ImportBatch {
         let params = UserParams { realm: realm.map(ToString::to_string), ..UserParams::default() };
         let policy_scope = EnrollmentScope::of(cx, user, &params);
         let owner = user.map(|user| &user.owner);
-        let active_in =
+        let active_realm =
             realm.filter(|realm| self.enable && !counts_toward_realm_limit(stored.as_deref(), realm));
         limits.add(
             cx,
-            &IncomingToken {
-                serial: &serial,
-                token_type,
-                policy_scope: &policy_scope,
-                owner,
-                active_realm: active_in,
-            },
+            &IncomingToken { serial: &serial, token_type, policy_scope: &policy_scope, owner, active_realm },
         )?;
         set_pin(cx, &policy_scope, &init, owner, &mut draft)?;
         if let Some(owner) = owner {

@@ -20,7 +20,7 @@ use crate::user::{Serial, TransactionId};
 /// Lifetime of an enrollment link created by an administrator, long enough to span a weekend.
 const LIFETIME_HOURS: u64 = 72;
 /// Token types that users can set up themselves.
-const TYPES: [TokenType; 5] =
+const INVITABLE_TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Hmac, TokenType::Fido2, TokenType::Push, TokenType::Qr];
 
 /// `admin/invite`: prepares a token like `admin/init`, but returns a link instead of the seed.
@@ -59,7 +59,7 @@ impl Request for Invite {
         let token_type = token.requested_type()?;
         let identified = identify(cx, &token.user)?;
         require_enroll_permission(cx, token_type, &token.user, &identified, None)?;
-        if !TYPES.contains(&token_type) {
+        if !INVITABLE_TYPES.contains(&token_type) {
             return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
         }
         let user = identified.new_owner()?.ok_or(Refusal::MissingParameter("user"))?;

@@ -107,10 +107,13 @@ impl CheckStatus {
     }
 }
 
-fn group_by_token(cx: &mut Context<'_>, found: Vec<StoredChallenge>) -> Result<Vec<TokenChallenges>, Stop> {
+fn group_by_token(
+    cx: &mut Context<'_>,
+    stored_challenges: Vec<StoredChallenge>,
+) -> Result<Vec<TokenChallenges>, Stop> {
     let mut by_token: BTreeMap<Serial, Vec<ChallengeView>> = BTreeMap::new();
     let mut seen = BTreeSet::new();
-    for challenge in found {
+    for challenge in stored_challenges {
         if seen.insert(challenge.id.clone()) {
             by_token.entry(challenge.record.serial.clone()).or_default().push(challenge.into());
         }
@@ -135,18 +138,18 @@ mod tests {
     use crate::state::StateRead;
     use crate::test_state::TestState;
 
-    const ONE: &str = "10000000000000001";
-    const TWO: &str = "10000000000000002";
+    const FIRST_ID: &str = "10000000000000001";
+    const SECOND_ID: &str = "10000000000000002";
 
     fn state() -> TestState {
         let mut state = TestState::with_users();
         add_token(&mut state, "A1", Some(("staff", "u1")), &["corp"]);
         add_token(&mut state, "C1", Some(("guests", "u3")), &["lab"]);
-        add_challenge(&mut state, ONE, "A1");
-        add_challenge(&mut state, TWO, "A1");
+        add_challenge(&mut state, FIRST_ID, "A1");
+        add_challenge(&mut state, SECOND_ID, "A1");
         add_challenge(&mut state, "10000000000001.01", "A1");
         add_challenge(&mut state, "10000000000001.02", "C1");
-        let key = Key::Challenge(ONE.into());
+        let key = Key::Challenge(FIRST_ID.into());
         if let Some(Record::Challenge(mut record)) = state.record(&key).map(|slot| slot.record) {
             Arc::make_mut(&mut record).open = false;
             state.put(key, Record::Challenge(record));
@@ -173,12 +176,15 @@ mod tests {
     fn closed_challenges_are_listed_only_on_request() {
         let mut state = state();
         let a1 = CheckStatus { serial: Some("A1".into()), ..CheckStatus::default() };
-        assert_eq!(list_challenges(&mut state, &a1), [entry("A1", &["10000000000001.01", TWO])]);
+        assert_eq!(list_challenges(&mut state, &a1), [entry("A1", &["10000000000001.01", SECOND_ID])]);
         let all = CheckStatus { include_closed: true, ..a1 };
-        assert_eq!(list_challenges(&mut state, &all), [entry("A1", &["10000000000001.01", TWO, ONE])]);
+        assert_eq!(
+            list_challenges(&mut state, &all),
+            [entry("A1", &["10000000000001.01", SECOND_ID, FIRST_ID])]
+        );
         let alice =
             CheckStatus { user: UserParams::login("alice"), include_closed: true, ..CheckStatus::default() };
-        assert_eq!(list_challenges(&mut state, &alice), [entry("A1", &["10000000000001.01", TWO])]);
+        assert_eq!(list_challenges(&mut state, &alice), [entry("A1", &["10000000000001.01", SECOND_ID])]);
         let several = CheckStatus { transaction: Some("10000000000001".into()), ..CheckStatus::default() };
         assert_eq!(
             list_challenges(&mut state, &several),
@@ -201,7 +207,7 @@ mod tests {
         };
         let is_denied = |result| matches!(result, Err(Refusal::NotAllowed(_)));
         assert!(is_denied(state.run(&request(Some("A1"), None))));
-        assert!(is_denied(state.run(&request(None, Some(TWO)))));
+        assert!(is_denied(state.run(&request(None, Some(SECOND_ID)))));
         assert!(!is_denied(state.run(&request(Some("C1"), None))));
         add_policy(&mut state, "p", "admin", "enable", "lab");
         assert!(is_denied(state.run(&request(None, Some("1")))));

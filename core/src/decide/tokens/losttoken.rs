@@ -61,15 +61,15 @@ fn rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<ReplacementRules, Stop>
     let length =
         policy_scope.first_value(cx, &LOST_TOKEN_PW_LEN)?.and_then(|length| u32::try_from(length).ok());
     Ok(ReplacementRules {
-        length: length.filter(|length| *length > 0).unwrap_or(LENGTH_DEFAULT),
+        length: length.filter(|length| *length > 0).unwrap_or(DEFAULT_LENGTH),
         contents: policy_scope.first_value(cx, &LOST_TOKEN_PW_CONTENTS)?.unwrap_or_default(),
         // A negative number of days means the default.
         validity: policy_scope.first_value(cx, &LOST_TOKEN_VALID)?.unwrap_or(IntOrDuration::Int(-1)),
     })
 }
 
-const LENGTH_DEFAULT: u32 = 10;
-const DAYS_DEFAULT: u64 = 10;
+const DEFAULT_LENGTH: u32 = 10;
+const DEFAULT_DAYS: u64 = 10;
 const DAY: u64 = 86_400;
 
 impl Request for LostToken {
@@ -83,7 +83,7 @@ impl Request for LostToken {
             cx.view.token(&lost_serial).ok_or_else(|| Refusal::UnknownSerial(lost_serial.to_string()))?;
         audit_tokens(cx, std::slice::from_ref(&lost_serial))?;
         let owner = owner_of(cx, &lost, &lost_serial)?;
-        let ReplacementRules { length, contents, validity: valid } = rules(cx, &lost)?;
+        let ReplacementRules { length, contents, validity } = rules(cx, &lost)?;
         let serial = serial::parse(&format!("lost{lost_serial}"))?;
         if let Some(earlier) = cx.view.token(&serial) {
             // A replacement token may already exist, and may since have been assigned to another user.
@@ -99,7 +99,7 @@ impl Request for LostToken {
             let recipient = Recipient::of(cx, None, &lost)?;
             providers(cx, channel, &recipient)?;
         }
-        let end = expiry_time(valid, cx.facts.now)
+        let end = expiry_time(validity, cx.facts.now)
             .ok_or_else(|| Refusal::Other("lostTokenValid is too large".to_owned()))?;
         let end_date = format_validity(end);
         let copies_pin = lost.token_type != TokenType::Spass;
@@ -144,9 +144,9 @@ impl LostToken {
 }
 
 /// Looks up the lost token's owner. Fails if there is none, since the replacement would be unusable.
-fn owner_of(cx: &mut Context<'_>, lost: &TokenV1, serial: &Serial) -> Result<Arc<UserEntry>, Stop> {
+fn owner_of(cx: &mut Context<'_>, lost_token: &TokenV1, serial: &Serial) -> Result<Arc<UserEntry>, Stop> {
     let refuse = |problem: &str| Stop::from(Refusal::Other(format!("token {serial} {problem}")));
-    let owner = lost
+    let owner = lost_token
         .owner
         .as_ref()
         .ok_or_else(|| refuse("has no owner; only assigned tokens can be reported as lost"))?;
@@ -196,10 +196,10 @@ fn replace(
 }
 
 /// Returns the expiry time. A period given in days ends at 23:59 on the last day; a negative value selects the default.
-fn expiry_time(valid: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
-    let days = match valid {
+fn expiry_time(validity: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
+    let days = match validity {
         IntOrDuration::Seconds(seconds) => return Some(now.plus_seconds(seconds)),
-        IntOrDuration::Int(days) => u64::try_from(days).unwrap_or(DAYS_DEFAULT),
+        IntOrDuration::Int(days) => u64::try_from(days).unwrap_or(DEFAULT_DAYS),
     };
     let day = DateTime::of(now.plus_seconds(days.checked_mul(DAY)?));
     DateTime { hour: 23, minute: 59, second: 0, ..day }.instant()

@@ -21,10 +21,10 @@ use crate::user::Serial;
 use crate::{seed, token_info};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
-const STARTED_BY: &str = "begun_by";
-const REPLACES: &str = "replaces";
+const ORIGIN_KEY: &str = "begun_by";
+const REPLACES_KEY: &str = "replaces";
 /// LinOTP's token info key for the challenge lifetime.
-const VALIDITY: &str = "challenge_validity_time";
+const VALIDITY_KEY: &str = "challenge_validity_time";
 /// Time allowed for setting up a token, long enough to install an app.
 const SETUP_TIMEOUT_SECONDS: i64 = 600;
 
@@ -46,13 +46,13 @@ impl EnrollmentOrigin {
     }
 
     pub(crate) fn is_origin_of(self, token: &TokenV1) -> bool {
-        is_pending(token) && token_info::text(&token.info, STARTED_BY) == Some(self.name())
+        is_pending(token) && token_info::text(&token.info, ORIGIN_KEY) == Some(self.name())
     }
 }
 
 /// Returns true if the token's owner has yet to finish setting it up.
 pub(crate) fn is_pending(token: &TokenV1) -> bool {
-    verify_enrollment::is_unverified(&token.info) && token.info.contains_key(STARTED_BY)
+    verify_enrollment::is_unverified(&token.info) && token.info.contains_key(ORIGIN_KEY)
 }
 
 /// Removes a user's unfinished enrollments with the given origins, and their links.
@@ -89,16 +89,16 @@ pub(crate) fn mark_pending(
 ) {
     change_token(cx, serial, |token| {
         verify_enrollment::require_verification(token);
-        token.info.insert(STARTED_BY.into(), InfoValue::Text(origin.name().into()));
-        token.info.insert(VALIDITY.into(), InfoValue::Integer(SETUP_TIMEOUT_SECONDS));
-        token.info.extend(replaces.map(|old| (REPLACES.into(), InfoValue::Text(old.as_str().into()))));
+        token.info.insert(ORIGIN_KEY.into(), InfoValue::Text(origin.name().into()));
+        token.info.insert(VALIDITY_KEY.into(), InfoValue::Integer(SETUP_TIMEOUT_SECONDS));
+        token.info.extend(replaces.map(|old| (REPLACES_KEY.into(), InfoValue::Text(old.as_str().into()))));
     });
 }
 
 /// Activates a token whose device has been verified, and removes the token that it replaces.
 pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<(), Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(()) };
-    if let Some(old) = token_info::text(&token.info, REPLACES).map(Serial::from)
+    if let Some(old) = token_info::text(&token.info, REPLACES_KEY).map(Serial::from)
         && tokens_of(cx, user).contains(&old)
     {
         remove_token(cx, &old);
@@ -109,7 +109,7 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| {
         if is_pending(token) {
-            token.info.retain(|key, _| ![STARTED_BY, REPLACES, VALIDITY].contains(&&**key));
+            token.info.retain(|key, _| ![ORIGIN_KEY, REPLACES_KEY, VALIDITY_KEY].contains(&&**key));
         }
         verify_enrollment::activate(token);
     });

@@ -102,9 +102,9 @@ impl Resync {
         };
         let Some(proof) = rules.resync(&attempt, pair)? else { return Ok(false) };
         let is_unlocked = Lock::of(token.fail_count_max, &usage, cx.facts.now) == Lock::Unlocked;
-        let resets = configuration.settings.resets_fail_count();
+        let should_reset = configuration.settings.resets_fail_count();
         let updated = Arc::make_mut(&mut usage);
-        if rules.profile().resync_resets_failures && resets && token.active && is_unlocked {
+        if rules.profile().resync_resets_failures && should_reset && token.active && is_unlocked {
             lockout::clear(updated);
         }
         rules.advance(updated, proof);

@@ -18,7 +18,7 @@ use super::pending::is_pending;
 use super::verify_enrollment;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::record::{IndexKey, InfoValue, Key, PAIRING, Record, TokenType, TokenV1};
+use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1};
 use crate::token::forward::FORWARD_SERIAL;
 use crate::token_info;
 use crate::user::{Owner, Serial};
@@ -42,7 +42,7 @@ pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
     for TokenChange { serial, before, after } in cx.view.token_changes() {
         let Some(before) = before else { continue };
         if is_pending(&before) && after.as_ref().is_none_or(|after| after.owner != before.owner) {
-            sessions::withdraw_links(cx, &serial, &before);
+            sessions::revoke_links(cx, &serial, &before);
         }
         let Some(kind) = revocation_kind(cx, &serial, &before, after.as_deref()) else { continue };
         if kind == RevocationKind::Device {
@@ -63,8 +63,8 @@ pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Resul
     let mut revoked = RevokedTokens::default();
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };
-        if !is_finished(&token) {
-            stop_enrollment(cx, serial, &token);
+        if !is_enrolled(&token) {
+            cancel_enrollment(cx, serial, &token);
         } else if !token.active {
             revoked.devices.insert(serial.clone());
             revoked.add(serial.clone(), &token);
@@ -74,13 +74,13 @@ pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Resul
 }
 
 /// Returns true if the token's enrollment is complete.
-fn is_finished(token: &TokenV1) -> bool {
+fn is_enrolled(token: &TokenV1) -> bool {
     !verify_enrollment::is_unverified(&token.info)
         && token.token_type.rules().pending_state(&token.info).is_none()
 }
 
 /// Prevents the owner from completing a token's enrollment.
-fn stop_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
+fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     for challenge in cx.view.index(&IndexKey::ChallengesOfToken(serial.clone())) {
         cx.view.delete(challenge);
     }
@@ -89,12 +89,12 @@ fn stop_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let mut stopped = unpaired.map_or_else(
         || token.clone(),
         |mut unpaired| {
-            unpaired.info.insert(PAIRING.into(), InfoValue::Text(PAIRING_WITHDRAWN.into()));
+            unpaired.info.insert(PAIRING_STATE_KEY.into(), InfoValue::Text(PAIRING_WITHDRAWN.into()));
             unpaired
         },
     );
     if is_pending(token) {
-        sessions::withdraw_links(cx, serial, token);
+        sessions::revoke_links(cx, serial, token);
     } else {
         verify_enrollment::cancel_verification(&mut stopped);
     }
@@ -105,7 +105,7 @@ fn stop_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
 
 /// Allows pairing again after it was withdrawn.
 pub(super) fn allow_pairing(token: &mut TokenV1) {
-    if token_info::text(&token.info, PAIRING) == Some(PAIRING_WITHDRAWN)
+    if token_info::text(&token.info, PAIRING_STATE_KEY) == Some(PAIRING_WITHDRAWN)
         && let Some(unpaired) = token.token_type.rules().unpair(token)
     {
         *token = unpaired;
@@ -122,7 +122,7 @@ impl RevokedTokens {
         for (serial, token) in forwarding_tokens(cx, &self.devices) {
             self.add(serial, &token);
         }
-        forget_cached_logins(cx, &self.serials);
+        clear_cached_logins(cx, &self.serials);
         if !self.owners.is_empty() {
             let users = user_aliases::add_aliases(cx, self.owners)?;
             sessions::end(cx, &users, LinkScope::UserCreated);
@@ -145,18 +145,18 @@ fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Seria
     if targets.is_empty() {
         return Vec::new();
     }
-    let forwards = |token: &TokenV1| {
+    let forwards_to_target = |token: &TokenV1| {
         token_info::text(&token.info, FORWARD_SERIAL)
             .is_some_and(|target| targets.contains(&Serial::from(target)))
     };
     let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfType(TokenType::Forward));
     let tokens = keys.into_iter().filter_map(|key| stored_token(cx, key));
-    tokens.filter(|(_, token)| token.active && forwards(token)).collect()
+    tokens.filter(|(_, token)| token.active && forwards_to_target(token)).collect()
 }
 
 /// Deletes the tokens' `auth_cache` entries, which would become valid again if a token were re-enabled. They are not
 /// indexed, so this scans them all.
-fn forget_cached_logins(cx: &mut Context<'_>, serials: &BTreeSet<Serial>) {
+fn clear_cached_logins(cx: &mut Context<'_>, serials: &BTreeSet<Serial>) {
     if serials.is_empty() {
         return;
     }

@@ -266,10 +266,10 @@ fn apply(cx: &mut Context<'_>, serial: &Serial, change: &TokenProperty) -> Resul
             let pin = stored_pin(cx, &policy_scope, serial, pin, storage)?;
             change_token(cx, serial, |token| token.pin = pin);
         }
-        TokenProperty::TimeShift(seconds) => change_usage(cx, serial, |usage| usage.time_shift = *seconds),
-        TokenProperty::CountAuth(count) => change_usage(cx, serial, |usage| usage.count_auth = Some(*count)),
+        TokenProperty::TimeShift(seconds) => update_usage(cx, serial, |usage| usage.time_shift = *seconds),
+        TokenProperty::CountAuth(count) => update_usage(cx, serial, |usage| usage.count_auth = Some(*count)),
         TokenProperty::CountAuthSuccess(count) => {
-            change_usage(cx, serial, |usage| usage.count_auth_success = Some(*count));
+            update_usage(cx, serial, |usage| usage.count_auth_success = Some(*count));
         }
         // The caller handles this case, because it also has to rescale the counter.
         TokenProperty::TimeStep(_) => {}
@@ -284,12 +284,12 @@ fn apply(cx: &mut Context<'_>, serial: &Serial, change: &TokenProperty) -> Resul
         | TokenProperty::CountAuthSuccessMax(_)
         | TokenProperty::ValidityPeriodStart(_)
         | TokenProperty::ValidityPeriodEnd(_)
-        | TokenProperty::Phone(_) => change_token(cx, serial, |token| change_definition(token, change)),
+        | TokenProperty::Phone(_) => change_token(cx, serial, |token| apply_property(token, change)),
     }
     Ok(())
 }
 
-fn change_definition(token: &mut TokenV1, change: &TokenProperty) {
+fn apply_property(token: &mut TokenV1, change: &TokenProperty) {
     let (key, value) = match change {
         TokenProperty::MaxFailCount(number) => {
             token.fail_count_max = *number;
@@ -333,7 +333,7 @@ fn change_definition(token: &mut TokenV1, change: &TokenProperty) {
     token.info.insert(key.into(), value);
 }
 
-fn change_usage(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut UsageV1)) {
+fn update_usage(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut UsageV1)) {
     let stored = cx.view.usage(serial);
     let mut usage = UsageV1::clone(&stored);
     change(&mut usage);

@@ -151,11 +151,11 @@ impl ShowTokens {
                     self.matching_owners.iter().map(OwnerHead::from).collect();
                 let passes = |serial: &str, token: &TokenHead<'_>| {
                     realms.passes(token)
-                        && owners.may_pass(token)
+                        && owners.may_match(token)
                         && self.matches_owner(token)
                         && (text.passes(serial, token)
                             || token.owner.is_some_and(|owner| owner_hits.contains(&owner)))
-                        && granted.has_token_head(token)
+                        && granted.covers_token_head(token)
                 };
                 let needs_permit = use_permits && self.may_be_large(cx) && !cx.has_permit(LongList::Tokens);
                 let limit = if needs_permit { ROWS_MAX } else { usize::MAX };
@@ -207,7 +207,7 @@ impl ShowTokens {
     ) -> Result<RealmFilter, Refusal> {
         let mut matching = configuration.realms.keys().filter(|realm| realms.matches_realm(realm)).peekable();
         // In strict mode, treat unknown realms as forbidden, so that the reply does not reveal which realms exist.
-        let matches_no_realm = matching.peek().is_none() && !(self.strict && realms.has_realm_parts());
+        let matches_no_realm = matching.peek().is_none() && !(self.strict && realms.has_realm_terms());
         if *granted == GrantedRealms::Everywhere || realms.is_unfiltered() || matches_no_realm {
             return Ok(realms);
         }

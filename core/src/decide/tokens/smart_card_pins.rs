@@ -74,7 +74,7 @@ mod tests {
             let pins = CardPins { user: pin(user), security_officer: pin(officer) };
             assert_eq!(CardPins::split(pins.joined().expose()), pins);
         }
-        let odd = CardPins { user: Some(SecretText::from("12\n34")), security_officer: None };
-        assert_eq!(CardPins::split(odd.joined().expose()).user, Some(SecretText::from("1234")));
+        let with_newline = CardPins { user: Some(SecretText::from("12\n34")), security_officer: None };
+        assert_eq!(CardPins::split(with_newline.joined().expose()).user, Some(SecretText::from("1234")));
     }
 }

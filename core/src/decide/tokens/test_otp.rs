@@ -56,10 +56,10 @@ impl Request for TestOtp {
         let result = match self.find(cx, &token, &usage)? {
             Some(_) => OtpTestResult::Valid,
             None => {
-                let wide =
+                let wide_token =
                     TokenV1 { count_window: token.sync_window.max(LOOK_AHEAD), ..TokenV1::clone(&token) };
                 let earlier = UsageV1 { next_counter: next.saturating_sub(LOOK_BEHIND), ..usage };
-                match self.find(cx, &wide, &earlier)? {
+                match self.find(cx, &wide_token, &earlier)? {
                     Some(counter) if counter < next => OtpTestResult::Stale,
                     Some(_) => OtpTestResult::OutOfSync,
                     None => OtpTestResult::Wrong,

@@ -63,7 +63,7 @@ impl Request for VerifyEnrollment {
         let token = cx.existing_token(&serial)?;
         // Permission to enroll this token type includes permission to verify it.
         let action = admin::init(token.token_type.name());
-        if !granted_realms(cx, &[&action])?.has_token(&token) {
+        if !granted_realms(cx, &[&action])?.covers_token(&token) {
             return Err(denied(&action, &format!("token {serial}")));
         }
         audit_tokens(cx, std::slice::from_ref(&serial))?;

@@ -74,7 +74,7 @@ impl FormatFields {
     }
 
     fn truncate(self, time: DateTime) -> DateTime {
-        let keep = |included: bool, value: u64, otherwise: u64| if included { value } else { otherwise };
+        let keep = |included: bool, value: u64, default: u64| if included { value } else { default };
         let hour = match (self.hour, self.hour12, self.am_pm) {
             (true, ..) | (_, true, true) => time.hour,
             (false, true, false) => time.hour % 12,

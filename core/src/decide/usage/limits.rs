@@ -95,13 +95,13 @@ fn find_exceeded_limit(
     usage: &UsageV1,
     now: UnixMillis,
 ) -> Result<Option<UnusableReason>, InvalidTokenInfo> {
-    let reached =
+    let is_reached =
         |max: Option<u64>, count: Option<u32>| max.is_some_and(|max| u64::from(count.unwrap_or(0)) >= max);
     let limits = UsageLimits::of(&token.info)?;
-    if reached(limits.attempts, usage.count_auth) {
+    if is_reached(limits.attempts, usage.count_auth) {
         return Ok(Some(UnusableReason::CountExceeded));
     }
-    if reached(limits.successes, usage.count_auth_success) {
+    if is_reached(limits.successes, usage.count_auth_success) {
         return Ok(Some(UnusableReason::SuccessCountExceeded));
     }
     let expired = read_date(&token.info, "validity_period_end")?.is_some_and(|end| now > end);

@@ -139,7 +139,7 @@ pub(crate) fn record_failure(
     if stored_expiry(limit, failed).is_some() {
         return Ok(());
     }
-    let Some(seconds) = first_lock_seconds(cx, user, (serial, token))? else { return Ok(()) };
+    let Some(seconds) = initial_lock_seconds(cx, user, (serial, token))? else { return Ok(()) };
     let before = get_number(&failed.info, LOCK_COUNT_KEY).unwrap_or(0);
     let until = cx.facts.now.plus_seconds(lock_seconds(seconds, before));
     put_number(&mut failed.info, EXPIRY_KEY, until.0);
@@ -149,13 +149,13 @@ pub(crate) fn record_failure(
 }
 
 /// Returns the lock duration in seconds: `first * 2^before`, capped. `before` counts the preceding consecutive locks.
-fn lock_seconds(first: u64, before: u64) -> u64 {
-    let factor = 2_u64.saturating_pow(u32::try_from(before).unwrap_or(u32::MAX));
-    first.saturating_mul(factor).min(LOCK_SECONDS_MAX.max(first))
+fn lock_seconds(base_seconds: u64, prior_locks: u64) -> u64 {
+    let factor = 2_u64.saturating_pow(u32::try_from(prior_locks).unwrap_or(u32::MAX));
+    base_seconds.saturating_mul(factor).min(LOCK_SECONDS_MAX.max(base_seconds))
 }
 
 /// Returns the duration of a token's first lock, from policies or else from the settings.
-fn first_lock_seconds(
+fn initial_lock_seconds(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     token: (&Serial, &TokenV1),

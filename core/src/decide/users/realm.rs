@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn a_realm_is_created_and_replaced() {
+    fn creates_and_replaces_realm() {
         let mut state = TestState::with_users();
         assert_eq!(state.run(&set(" My Realm ", &format!("\"{GUESTS}\" , {STAFF},{STAFF}"))), Ok(()));
         let realm = get(&mut state, "my-realm");

@@ -79,7 +79,7 @@ mod tests {
         assert!(all.unavailable[&TestState::spec("guests")].message.contains("does not answer"));
         assert_eq!(state.max_concurrent_questions, 2, "resolvers are probed concurrently");
 
-        let one = state.run(&GetResolverOverview { probe_only: Some("staff".to_owned()) }).unwrap();
-        assert!(one.unavailable.is_empty());
+        let staff_only = state.run(&GetResolverOverview { probe_only: Some("staff".to_owned()) }).unwrap();
+        assert!(staff_only.unavailable.is_empty());
     }
 }

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn search_terms_are_handed_to_the_resolver() {
+    fn search_terms_are_passed_to_the_resolver() {
         let mut state = TestState::with_users();
         let terms = vec![SearchTerm { field: "username".into(), pattern: "a*".into() }];
         state.run(&UserList { terms: terms.clone(), ..UserList::default() }).unwrap();

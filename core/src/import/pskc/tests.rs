@@ -8,7 +8,7 @@ use super::*;
 const SEED: &str = "3132333435363738393031323334353637383930";
 
 /// RFC 6030 figure 2, with a plaintext secret, device information and a counter.
-const PLAIN: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
+const PLAIN_FILE: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 <KeyContainer Version="1.0" Id="exampleID1" xmlns="urn:ietf:params:xml:ns:keyprov:pskc">
   <KeyPackage>
     <DeviceInfo><Manufacturer>Manufacturer</Manufacturer><SerialNo>987654321</SerialNo></DeviceInfo>
@@ -26,7 +26,7 @@ const PLAIN: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 </KeyContainer>"#;
 
 /// Builds the encrypted example from RFC 6030 figure 6 (pre-shared key) or figure 7 (password).
-fn encrypted(key: &str, mac_key: &str, secret: &str, mac: &str) -> String {
+fn encrypted_file(key: &str, mac_key: &str, secret: &str, mac: &str) -> String {
     format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>
 <pskc:KeyContainer Version="1.0" xmlns:pskc="urn:ietf:params:xml:ns:keyprov:pskc"
@@ -61,7 +61,7 @@ fn encrypted(key: &str, mac_key: &str, secret: &str, mac: &str) -> String {
 }
 
 fn key_protected_file() -> String {
-    encrypted(
+    encrypted_file(
         "<ds:KeyName>Pre-shared-key</ds:KeyName>",
         "ESIzRFVmd4iZABEiM0RVZgKn6WjLaTC1sbeBMSvIhRejN9vJa2BOlSaMrR7I5wSX",
         "AAECAwQFBgcICQoLDA0OD+cIHItlB3Wra1DUpxVvOx2lef1VmNPCMl8jwZqIUqGv",
@@ -78,7 +78,7 @@ fn password_protected_file() -> String {
          <KeyLength>16</KeyLength><PRF/></pkcs5:PBKDF2-params></xenc11:KeyDerivationMethod>\
          </xenc11:DerivedKey>"
     );
-    encrypted(
+    encrypted_file(
         &key,
         "2GTTnLwM3I4e5IO5FkufoOEiOhNj91fhKRQBtBJYluUDsPOLTfUvoU2dStyOwYZx",
         "oTvo+S22nsmS2Z/RtcoF8Hfh+jzMe0RkiafpoDpnoZTjPYZu6V+A4aEn032yCr4f",
@@ -99,10 +99,10 @@ fn first_error(text: &str, protection: &Protection) -> String {
 }
 
 #[test]
-fn plain_secrets_are_read() {
-    let parsed = parse(PLAIN, &Protection::Plain, false).unwrap();
+fn parses_plaintext_secrets() {
+    let parsed = parse(PLAIN_FILE, &Protection::Plain, false).unwrap();
     assert_eq!(summarize(&parsed), [format!("3 hmac 987654321 {SEED} len=8 count=42 desc=imported")]);
-    let without_device = PLAIN
+    let without_device = PLAIN_FILE
         .replace("<SerialNo>987654321</SerialNo>", "")
         .replace("<Manufacturer>Manufacturer</Manufacturer>", "");
     let parsed = parse(&without_device, &Protection::Plain, false).unwrap();
@@ -110,7 +110,7 @@ fn plain_secrets_are_read() {
 }
 
 #[test]
-fn secrets_encrypted_with_a_key_are_read() {
+fn decrypts_secrets_with_key() {
     let expected = [format!("11 totp 987654321 {SEED} len=8 hash=sha256 step=60 desc=imported")];
     assert_eq!(summarize(&parse(&key_protected_file(), &key(), false).unwrap()), expected);
     let wrong = Protection::Key(SecretText::from("12345678901234567890123456789013"));
@@ -131,25 +131,25 @@ fn secrets_encrypted_with_a_key_are_read() {
 }
 
 #[test]
-fn secrets_encrypted_with_a_password_are_read() {
-    let qwerty = Protection::Password(SecretText::from("qwerty"));
-    assert!(summarize(&parse(&password_protected_file(), &qwerty, false).unwrap())[0].contains(SEED));
+fn decrypts_secrets_with_password() {
+    let password = Protection::Password(SecretText::from("qwerty"));
+    assert!(summarize(&parse(&password_protected_file(), &password, false).unwrap())[0].contains(SEED));
     let wrong = Protection::Password(SecretText::from("qwertz"));
     assert!(first_error(&password_protected_file(), &wrong).contains("does not fit"));
-    for bad in ["short", &"x".repeat(65), "passwörd"] {
-        let bad = Protection::Password(SecretText::from(bad));
-        assert!(first_error(&password_protected_file(), &bad).contains("6 to 64 ASCII"));
+    for bad_password in ["short", &"x".repeat(65), "passwörd"] {
+        let bad_password = Protection::Password(SecretText::from(bad_password));
+        assert!(first_error(&password_protected_file(), &bad_password).contains("6 to 64 ASCII"));
     }
     assert!(first_error(&password_protected_file(), &key()).contains("with a password"));
     let slow = password_protected_file().replace(">1000<", ">1000000000<");
-    assert!(first_error(&slow, &qwerty).contains("out of bounds"));
+    assert!(first_error(&slow, &password).contains("out of bounds"));
     let other = password_protected_file().replace("#pbkdf2", "#scrypt");
-    assert!(first_error(&other, &qwerty).contains("not pbkdf2"));
+    assert!(first_error(&other, &password).contains("not pbkdf2"));
 }
 
 /// Generated with Python's `hashlib.pbkdf2_hmac("sha256", …)` and `openssl enc -aes-256-cbc`.
 #[test]
-fn longer_keys_and_other_hashes_are_read() {
+fn supports_longer_keys_and_other_hashes() {
     let prf = "<PRF Algorithm=\"http://www.w3.org/2001/04/xmldsig-more#hmac-sha256\"/>";
     let text = password_protected_file()
         .replace("<PRF/>", prf)
@@ -164,10 +164,10 @@ fn longer_keys_and_other_hashes_are_read() {
             "EBESExQVFhcYGRobHB0eH99RytHxNNpTWW24syty5l6V0/RSLBmTlvbErvaSl7lV",
         )
         .replace("LP6xMvjtypbfT9PdkJhBZ+D6O4w=", "HAa8vfTNL244oZlBgvZoiLJ/eaQ=");
-    let qwerty = Protection::Password(SecretText::from("qwerty"));
-    assert!(summarize(&parse(&text, &qwerty, false).unwrap())[0].contains(SEED));
+    let password = Protection::Password(SecretText::from("qwerty"));
+    assert!(summarize(&parse(&text, &password, false).unwrap())[0].contains(SEED));
     let unknown = text.replace("hmac-sha256\"/>", "hmac-md5\"/>");
-    assert!(first_error(&unknown, &qwerty).contains("'hmac-md5' is not supported"));
+    assert!(first_error(&unknown, &password).contains("'hmac-md5' is not supported"));
 }
 
 /// The first example in RFC 6030 also omits the algorithm parameters.
@@ -175,7 +175,7 @@ fn longer_keys_and_other_hashes_are_read() {
 fn a_key_without_parameters_has_six_digits() {
     let parameters =
         "<AlgorithmParameters><ResponseFormat Length=\"8\" Encoding=\"DECIMAL\"/></AlgorithmParameters>";
-    let parsed = parse(&PLAIN.replace(parameters, ""), &Protection::Plain, false).unwrap();
+    let parsed = parse(&PLAIN_FILE.replace(parameters, ""), &Protection::Plain, false).unwrap();
     assert_eq!(summarize(&parsed), [format!("3 hmac 987654321 {SEED} len=6 count=42 desc=imported")]);
 }
 
@@ -209,7 +209,7 @@ fn derived_and_mac_keys_match_vectors() {
 
 #[test]
 fn parses_ocra_suite() {
-    let text = encrypted(
+    let text = encrypted_file(
         "<ds:KeyName>k</ds:KeyName>",
         "OdudVkgsZywiwE1HqPGOJtHmBl+6HzJkylgDrZU9gcflyCddzO+cxEwzYIlOiwrE",
         "VHdEP8TXnMmE3yiAnB5Fx+SQ85UXCNAxH7IyOixJpUZHMk9GTdFYWNsxZp8jVpfp",
@@ -241,19 +241,19 @@ fn errors_name_the_unsupported_feature() {
         let message = first_error(&text, &key());
         assert!(message.contains(expected), "{message}");
     }
-    let both = PLAIN.replace(
+    let both = PLAIN_FILE.replace(
         "</PlainValue></Secret>",
         "</PlainValue><EncryptedValue><CipherData><CipherValue>AAAA</CipherValue></CipherData></EncryptedValue>\
          </Secret>",
     );
     assert_eq!(parse(&both, &Protection::Plain, false).unwrap().skipped.len(), 1);
-    let broken = PLAIN.replace("MTIz", "M!Iz");
+    let broken = PLAIN_FILE.replace("MTIz", "M!Iz");
     assert_eq!(first_error(&broken, &Protection::Plain), "line 6: Data/Secret/PlainValue is not base64");
 }
 
 #[test]
 fn serials_are_checked_on_request() {
-    let with_serial = |serial: &str| PLAIN.replace("987654321", serial);
+    let with_serial = |serial: &str| PLAIN_FILE.replace("987654321", serial);
     for (serial, rows) in [("FT1a0123abCD", 1), ("FT1a0123abC", 0), ("F-1a0123abCD", 0), ("FT1a0123abCX", 0)]
     {
         let parsed = parse(&with_serial(serial), &Protection::Plain, true).unwrap();
@@ -263,7 +263,7 @@ fn serials_are_checked_on_request() {
 
 #[test]
 fn parses_feitian_element_names() {
-    let text = PLAIN
+    let text = PLAIN_FILE
         .replace("KeyPackage", "Device")
         .replace("<Key Id=", "<Key KeyId=")
         .replace(

@@ -58,10 +58,10 @@ impl Affixes {
 
     fn rules_out(&self, text: &str) -> bool {
         let text = text.as_bytes();
-        let differ = |ends: &[Box<[u8]>], is_end: fn(&[u8], &[u8]) -> bool| {
-            !ends.is_empty() && !ends.iter().any(|end| is_end(text, end))
+        let none_match = |affixes: &[Box<[u8]>], has_affix: fn(&[u8], &[u8]) -> bool| {
+            !affixes.is_empty() && !affixes.iter().any(|end| has_affix(text, end))
         };
-        differ(&self.suffixes, <[u8]>::ends_with) || differ(&self.prefixes, <[u8]>::starts_with)
+        none_match(&self.suffixes, <[u8]>::ends_with) || none_match(&self.prefixes, <[u8]>::starts_with)
     }
 }
 
@@ -69,7 +69,7 @@ impl Pattern {
     /// Compiles a pattern. With `ignore_case`, callers must lowercase the text that they match.
     pub fn parse(text: &str, ignore_case: bool) -> Result<Self, InvalidPattern> {
         let literal: Box<str> = if ignore_case { text.to_lowercase().into() } else { text.into() };
-        let form = if text.contains(['.', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\']) {
+        let matcher = if text.contains(['.', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\']) {
             let inner = expand_stars(text);
             let expression = compile(&format!(r"\A(?:{inner})\z"), ignore_case, text)?;
             let syntax = ParserBuilder::new().case_insensitive(ignore_case).build().parse(&inner);
@@ -80,7 +80,7 @@ impl Pattern {
         } else {
             Matcher::Literal
         };
-        Ok(Self { literal, matcher: form })
+        Ok(Self { literal, matcher })
     }
 
     #[must_use]
@@ -255,15 +255,15 @@ mod tests {
         ] {
             for ignore_case in [false, true] {
                 let compiled = Pattern::parse(pattern, ignore_case).unwrap();
-                let engine =
+                let regex =
                     compile(&format!(r"\A(?:{})\z", expand_stars(pattern)), ignore_case, pattern).unwrap();
                 for text in texts {
                     assert_eq!(
                         compiled.matches(text),
-                        engine.is_match(text),
+                        regex.is_match(text),
                         "{pattern} on {text}, {ignore_case}"
                     );
-                    assert!(!(compiled.rules_out(text) && engine.is_match(text)), "{pattern} on {text}");
+                    assert!(!(compiled.rules_out(text) && regex.is_match(text)), "{pattern} on {text}");
                 }
             }
         }

@@ -8,7 +8,7 @@ use super::{Specificity, split_negation};
 use crate::decision::Stop;
 use crate::policy::identity::{Directory, Identity, LiteralName};
 use crate::user::UserEntry;
-use crate::user_input::composed;
+use crate::user_input::to_nfc;
 
 #[derive(Clone, Debug)]
 pub struct UserCondition {
@@ -100,11 +100,11 @@ impl Value {
         Self { exact: text.into(), folded: fold_case(text) }
     }
 
-    fn is_one_of(&self, values: &[String], ignores_case: bool) -> bool {
+    fn is_one_of(&self, values: &[String], ignore_case: bool) -> bool {
         values
             .iter()
-            .map(|value| composed(value.trim()))
-            .any(|value| *value == *self.exact || ignores_case && fold_case(&value) == self.folded)
+            .map(|value| to_nfc(value.trim()))
+            .any(|value| *value == *self.exact || ignore_case && fold_case(&value) == self.folded)
     }
 }
 
@@ -159,7 +159,7 @@ impl Selector {
         match self {
             Self::Login(login) | Self::Resolver { login, .. } => login.rules_out(identity),
             Self::Domain { login, full_name: whole, .. } => {
-                login.rules_out(identity) && !identity.is_named_by(whole)
+                login.rules_out(identity) && !identity.matches_literal(whole)
             }
         }
     }
@@ -192,7 +192,7 @@ impl Selector {
             Self::Login(login) => login.matches(identity),
             Self::Domain { login, realm, full_name: whole } => {
                 identity.realm.is_some_and(|name| realm.matches(name)) && login.matches(identity)
-                    || identity.is_named_by(whole)
+                    || identity.matches_literal(whole)
             }
             Self::Resolver { login, resolver } => {
                 login.matches(identity) && identity.in_resolver(resolver, directory)?
@@ -275,7 +275,7 @@ impl AttributeTest {
             Self::NotEquals(unwanted) => !equals(unwanted),
             Self::Contains(exact, folded) => {
                 let search = if entry.ignores_case { folded } else { exact };
-                let mut filled = values.unwrap_or_default().iter().map(|value| composed(value.trim()));
+                let mut filled = values.unwrap_or_default().iter().map(|value| to_nfc(value.trim()));
                 filled.any(|value| !value.is_empty() && search.is_match(&value))
             }
         }
@@ -285,7 +285,7 @@ impl AttributeTest {
 impl UserCondition {
     /// Parses the column; an empty one matches no user.
     pub fn parse(text: &str) -> Result<Self, InvalidUser> {
-        let text = &*composed(text);
+        let text = &*to_nfc(text);
         let parse = |entry: &str| -> Result<Entry, InvalidUser> {
             let (negated, text) = split_negation(entry);
             Ok(Entry { negated, name: LiteralName::new(text), form: Matcher::parse(text)? })
@@ -310,12 +310,12 @@ impl UserCondition {
         };
         let matches_all_users =
             |entry: &Entry| matches!(entry.form, Matcher::Selector(Selector::Login(LoginPart::Any)));
-        let included: Vec<&Entry> = self.entries.iter().filter(|entry| !entry.negated).collect();
-        if included.iter().all(is_login) {
-            return UserCoverage::Logins(included.len());
+        let inclusions: Vec<&Entry> = self.entries.iter().filter(|entry| !entry.negated).collect();
+        if inclusions.iter().all(is_login) {
+            return UserCoverage::Logins(inclusions.len());
         }
-        let excludes = included.len() < self.entries.len();
-        if !excludes && included.into_iter().any(matches_all_users) {
+        let has_exclusions = inclusions.len() < self.entries.len();
+        if !has_exclusions && inclusions.into_iter().any(matches_all_users) {
             UserCoverage::AllUsers
         } else {
             UserCoverage::Unknown
@@ -400,7 +400,7 @@ fn is_dn_component(text: &str) -> bool {
 impl Entry {
     /// Returns the specificity of an entry that is known to match.
     fn specificity(&self, identity: &Identity<'_>) -> Specificity {
-        if identity.is_named_by(&self.name) {
+        if identity.matches_literal(&self.name) {
             return Specificity::Exact;
         }
         match self.form {

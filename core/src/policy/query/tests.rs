@@ -141,8 +141,9 @@ fn values_come_from_the_first_policy_that_has_the_key() {
     assert_eq!(found.contradicted_by, Some(PolicyName::from("C")));
     assert_eq!(value(&set, &SMSTEXT, &hans), None, "a wildcard supplies no value");
     assert_eq!(value(&set, &AUTOSMS, &hans), Some(false));
-    let star = set.is_set(Scope::Authentication, "autosms", &hans, &mut FakeDirectory::empty()).unwrap();
-    assert!(star, "a wildcard enables flag actions");
+    let via_wildcard =
+        set.is_set(Scope::Authentication, "autosms", &hans, &mut FakeDirectory::empty()).unwrap();
+    assert!(via_wildcard, "a wildcard enables flag actions");
     let eva = subject(identity("eva", "r1", "res1"), "10.1.1.1");
     assert_eq!(value(&set, &OTPPIN, &eva), Some(OtpPinMode::IgnorePin));
     let set =

@@ -53,13 +53,13 @@ impl Fido2Challenge {
     ) -> Result<Self, Stop> {
         let stored = load_credential(token)?;
         require_model(cx, &stored, subject)?;
-        let Origins { listed: named, allows_subdomains } = Origins::for_login(cx, subject, &stored)?;
+        let Origins { listed, allows_subdomains } = Origins::for_login(cx, subject, &stored)?;
         let refuses_subdomains = !allows_subdomains;
         Ok(Self {
             challenge,
             user_verification,
             allowed_algorithms: Vec::new(),
-            origins: named,
+            origins: listed,
             refuses_subdomains,
         })
     }
@@ -166,12 +166,12 @@ pub(super) fn verify(
     let Some(answer) = Assertion::read(attempt.otp) else {
         return rejected(FailureReason::PasskeyMalformed.sentence());
     };
-    let own_handle = token_info::text(&attempt.token.info, USER_HANDLE).and_then(base64url::decode);
-    let is_own_handle = match (&answer.user_handle, &own_handle) {
+    let stored_handle = token_info::text(&attempt.token.info, USER_HANDLE).and_then(base64url::decode);
+    let handle_matches = match (&answer.user_handle, &stored_handle) {
         (Some(sent), Some(own)) => sent == own,
         _ => true,
     };
-    if Some(&answer.id) != base64url::decode(&stored.credential_id).as_ref() || !is_own_handle {
+    if Some(&answer.id) != base64url::decode(&stored.credential_id).as_ref() || !handle_matches {
         return rejected("the response is from a different passkey");
     }
     let challenge = base64url::decode(&question.challenge).unwrap_or_default();
@@ -203,8 +203,8 @@ fn compare_counters(
     if known > 0 && counter <= known {
         let last = token_info::text(&attempt.usage.info, LAST_AUTH_AT).unwrap_or_default();
         let was_cloned = counter > 0 && *format_timestamp(answered.issued_at) > *last;
-        let consequence = if was_cloned { ": the passkey was cloned, so the token is disabled" } else { "" };
-        let reason = format!("the passkey's counter went from {known} to {counter}{consequence}");
+        let suffix = if was_cloned { ": the passkey was cloned, so the token is disabled" } else { "" };
+        let reason = format!("the passkey's counter went from {known} to {counter}{suffix}");
         return Verification::Rejected { reason, is_cloned: was_cloned };
     }
     let flag = |is_set: bool| InfoValue::Json(is_set.to_string().into());

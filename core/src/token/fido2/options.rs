@@ -47,7 +47,7 @@ pub(super) struct CredentialParameter {
 
 /// Returns the supported algorithms in order of preference.
 pub(super) fn parameters() -> [CredentialParameter; 3] {
-    Algorithm::ALL.map(|known| CredentialParameter { kind: PUBLIC_KEY, alg: known.number() })
+    Algorithm::ALL.map(|alg| CredentialParameter { kind: PUBLIC_KEY, alg: alg.number() })
 }
 
 #[derive(Serialize)]
@@ -62,12 +62,12 @@ pub(super) struct AuthenticatorSelection<'a> {
 
 impl<'a> AuthenticatorSelection<'a> {
     /// Builds the selection criteria. `kinds` are the authenticator types that browsers offer first.
-    pub(super) fn new(kinds: &[Box<str>], resident_key: &'a str, user_verification: &'a str) -> Self {
-        let devices = kinds.iter().filter(|kind| &***kind == "client-device").count();
-        let authenticator_attachment = match devices {
-            _ if kinds.is_empty() => None,
+    pub(super) fn new(hints: &[Box<str>], resident_key: &'a str, user_verification: &'a str) -> Self {
+        let platform_count = hints.iter().filter(|kind| &***kind == "client-device").count();
+        let authenticator_attachment = match platform_count {
+            _ if hints.is_empty() => None,
             0 => Some("cross-platform"),
-            all if all == kinds.len() => Some("platform"),
+            all if all == hints.len() => Some("platform"),
             _ => None,
         };
         let require_resident_key = resident_key == "required";

@@ -47,7 +47,7 @@ pub(crate) fn domain_of(configured: &str) -> String {
 }
 
 /// Returns the first word of a policy value, or `fallback`.
-fn policy_word(
+fn policy_choice(
     cx: &mut Context<'_>,
     action: &Action<WordList>,
     owner: &KnownUser,
@@ -67,7 +67,7 @@ struct RegistrationPolicy {
     rp_id: String,
     rp_name: String,
     verification: String,
-    resident: String,
+    resident_key: String,
     attestation: String,
     kinds: Vec<Box<str>>,
     origins: Vec<String>,
@@ -88,17 +88,17 @@ impl RegistrationPolicy {
         let rp_name = value(cx, &FIDO2_RP_NAME, subject)?.filter(|name| !name.trim().is_empty());
         let WordList(kinds) = value(cx, &FIDO2_AUTHENTICATOR_TYPES, subject)?.unwrap_or_default();
         // Requesting attestation causes an extra prompt in some browsers.
-        let is_limited = !merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?.is_empty();
+        let has_allowlist = !merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?.is_empty();
         Ok(Self {
             rp_id,
             rp_name: rp_name.map_or_else(|| issuer.to_owned(), String::from),
-            verification: policy_word(cx, &FIDO2_USER_VERIFICATION, owner, "preferred")?,
-            resident: policy_word(cx, &FIDO2_RESIDENT_KEY, owner, "preferred")?,
-            attestation: policy_word(
+            verification: policy_choice(cx, &FIDO2_USER_VERIFICATION, owner, "preferred")?,
+            resident_key: policy_choice(cx, &FIDO2_RESIDENT_KEY, owner, "preferred")?,
+            attestation: policy_choice(
                 cx,
                 &FIDO2_ATTESTATION,
                 owner,
-                if is_limited { "direct" } else { "none" },
+                if has_allowlist { "direct" } else { "none" },
             )?,
             kinds,
             origins: merged_list(cx, &FIDO2_ORIGINS, subject)?.into_iter().map(String::from).collect(),
@@ -114,7 +114,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     }
     let owner = owner_of(cx, draft)?;
     let policy = RegistrationPolicy::load(cx, &owner, &draft.issuer)?;
-    let (handle, known) = credentials_of(cx, &owner, &policy.rp_id);
+    let (handle, existing) = credentials_of(cx, &owner, &policy.rp_id);
     let handle = handle.unwrap_or_else(|| base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()));
     let question = Fido2Challenge {
         challenge: base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()),
@@ -134,10 +134,10 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
         challenge: &question.challenge,
         pub_key_cred_params: parameters(),
         timeout: seconds.saturating_mul(1000),
-        exclude_credentials: known,
+        exclude_credentials: existing,
         authenticator_selection: AuthenticatorSelection::new(
             &policy.kinds,
-            &policy.resident,
+            &policy.resident_key,
             &policy.verification,
         ),
         attestation: &policy.attestation,
@@ -152,7 +152,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
         (USER_HANDLE, &handle),
         (CHALLENGE_KEY, &question.to_text()),
         ("attestation_conveyance", &policy.attestation),
-        ("resident_key_requirement", &policy.resident),
+        ("resident_key_requirement", &policy.resident_key),
     ] {
         set_text(&mut draft.token.info, key, text);
     }
@@ -203,9 +203,9 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     let challenge = base64url::decode(&pending.challenge).unwrap_or_default();
     let owner = owner_of(cx, draft)?;
     // Reload the origins: the first step may be days old, and the configuration may have changed.
-    let Origins { listed: named, allows_subdomains } =
+    let Origins { listed, allows_subdomains } =
         Origins::for_registration(cx, PolicyTarget::user(&owner), &rp_id)?;
-    let origins: Vec<&str> = named.iter().map(String::as_str).collect();
+    let origins: Vec<&str> = listed.iter().map(String::as_str).collect();
     let expected = Requirements {
         rp_id: &rp_id,
         origins: &origins,
@@ -257,8 +257,8 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     Ok(())
 }
 
-fn format_aaguid(model: &[u8; 16]) -> String {
-    let hex = data_encoding::HEXLOWER.encode(model);
+fn format_aaguid(aaguid: &[u8; 16]) -> String {
+    let hex = data_encoding::HEXLOWER.encode(aaguid);
     let parts = [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| hex.get(part).unwrap_or_default());
     parts.join("-")
 }

@@ -52,14 +52,14 @@ impl Attestation {
             #[serde(default)]
             transports: Option<Vec<String>>,
         }
-        let sent: CredentialJson<Response> = parse(text)?;
-        let transports = sent.transports.or(sent.response.transports).unwrap_or_default();
+        let credential: CredentialJson<Response> = parse(text)?;
+        let transports = credential.transports.or(credential.response.transports).unwrap_or_default();
         Some(Self {
-            id: base64url::decode(&sent.id)?,
-            client_data: base64url::decode(&sent.response.client_data)?,
-            object: base64url::decode(&sent.response.object)?,
+            id: base64url::decode(&credential.id)?,
+            client_data: base64url::decode(&credential.response.client_data)?,
+            object: base64url::decode(&credential.response.object)?,
             transports: transports.into_iter().filter(|name| TRANSPORTS.contains(&name.as_str())).collect(),
-            is_resident: sent.extensions.properties.is_resident,
+            is_resident: credential.extensions.properties.is_resident,
         })
     }
 }

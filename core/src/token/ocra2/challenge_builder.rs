@@ -5,7 +5,7 @@ use crate::decision::Refusal;
 use crate::facts::Random;
 
 /// How many zeros separate the client's part from the random part.
-const ZEROS: usize = 4;
+const SEPARATOR_ZEROS: usize = 4;
 
 /// Builds a challenge for `suite`. Empty input yields a random challenge.
 pub(super) fn generate(
@@ -20,9 +20,9 @@ pub(super) fn generate(
         "random" => String::new(),
         "raw" => {
             let displayable = input.chars().filter(|c| is_displayable(suite.format, *c));
-            displayable.chain(std::iter::repeat_n('0', ZEROS)).take(length).collect()
+            displayable.chain(std::iter::repeat_n('0', SEPARATOR_ZEROS)).take(length).collect()
         }
-        "hash" => return Ok(hashed(suite, input)),
+        "hash" => return Ok(hash_input(suite, input)),
         _ => return Err(Refusal::invalid("challenge_type", "expected raw, random or hash")),
     };
     let alphabet = suite.format.alphabet().as_bytes();
@@ -44,7 +44,7 @@ const fn is_displayable(format: ChallengeFormat, c: char) -> bool {
 }
 
 /// Returns the input's digest, truncated to the challenge length.
-fn hashed(suite: &Suite, input: &str) -> String {
+fn hash_input(suite: &Suite, input: &str) -> String {
     let length = suite.challenge_len_max;
     let hex = digest_hex(suite, input);
     let head: String = hex.chars().take(length).collect();
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_kinds_are_refused() {
+    fn rejects_unknown_challenge_types() {
         let suite = Suite::parse("OCRA-1:HOTP-SHA1-6:QN08").unwrap();
         let refusal = generate(&mut Random::new(&[5; 32]), &suite, Some("other"), "1");
         assert!(matches!(refusal, Err(Refusal::InvalidParameter { .. })));

@@ -4,7 +4,7 @@
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use zeroize::Zeroizing;
 
-use super::{SEED_BYTES, callback, challenge_builder, challenge_data, form_url, signature};
+use super::{SEED_BYTES, build_url, callback, challenge_builder, challenge_data, signature};
 use crate::algo::ocra::Suite;
 use crate::algo::pbkdf2;
 use crate::context::Context;
@@ -128,7 +128,7 @@ pub(super) fn begin(
     if !callback.is_empty() {
         parameters.push(("u", callback.as_str()));
     }
-    let import = SecretText::new(form_url("init", &parameters));
+    let import = SecretText::new(build_url("init", &parameters));
     draft.detail = vec![
         ("sharedsecret", EnrollmentDetail::Text(secret.clone())),
         ("url", EnrollmentDetail::Text(SecretText::new(callback))),
@@ -175,7 +175,7 @@ pub(super) fn activate(
     if !callback.is_empty() {
         parameters.push(("u", callback.as_str()));
     }
-    let url = form_url("nonce", &parameters);
+    let url = build_url("nonce", &parameters);
     let signature = signature(suite, &key, &url);
     let import = format!("{url}&si={signature}");
     let data = challenge_data(&draft.serial, (&challenge, &callback), message, "");
@@ -204,7 +204,7 @@ fn derive_key(secret: &[u8], activation: &[u8], nonce: &[u8; NONCE_BYTES]) -> Ze
 /// Decodes an activation code: base32 followed by a two-digit hex XOR checksum. Users type it by hand, so mix-ups
 /// between `O` and `0` are corrected based on which part they occur in.
 fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
-    let bad = |problem: &str| Refusal::invalid("activationcode", problem);
+    let error = |problem: &str| Refusal::invalid("activationcode", problem);
     let input: Zeroizing<String> =
         Zeroizing::new(code.expose().chars().filter(|c| !matches!(c, '-' | ' ' | '=')).collect());
     let input = Zeroizing::new(input.to_ascii_uppercase());
@@ -212,12 +212,12 @@ fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
         .len()
         .checked_sub(2)
         .and_then(|at| input.split_at_checked(at))
-        .ok_or_else(|| bad("too short"))?;
+        .ok_or_else(|| error("too short"))?;
     let text = Zeroizing::new(text.replace('0', "O"));
-    let bytes = BASE32_NOPAD.decode(text.as_bytes()).map(Zeroizing::new).map_err(|_| bad("not base32"))?;
+    let bytes = BASE32_NOPAD.decode(text.as_bytes()).map(Zeroizing::new).map_err(|_| error("not base32"))?;
     let sum = bytes.iter().fold(0, |sum, byte| sum ^ byte);
     if bytes.is_empty() || u8::from_str_radix(&check.replace('O', "0"), 16) != Ok(sum) {
-        return Err(bad("the checksum does not match; check the code for typos"));
+        return Err(error("the checksum does not match; check the code for typos"));
     }
     Ok(bytes)
 }
@@ -245,7 +245,7 @@ mod tests {
     const CODE: &str = "GEZDGNBVGY3TQOJQ01";
 
     #[test]
-    fn key_comes_from_secret_activation_code_and_nonce() {
+    fn derives_key_from_secret_activation_code_and_nonce() {
         let secret: Vec<u8> = (0..0x14).collect();
         let nonce: Vec<u8> = (0x80..0xc0).collect();
         let activation = activation_bytes(&SecretText::from(CODE)).unwrap();
@@ -258,7 +258,7 @@ mod tests {
         let suite = Suite::parse("OCRA-1:HOTP-SHA256-8:C-QA64").unwrap();
         let url = "lseqr://req?tr=12345678901234567&ch=abcdefg&me=abcdefg";
         assert_eq!(
-            form_url("req", &[("tr", "12345678901234567"), ("ch", "abcdefg"), ("me", "abcdefg")]),
+            build_url("req", &[("tr", "12345678901234567"), ("ch", "abcdefg"), ("me", "abcdefg")]),
             url
         );
         let expected = "410353f91f61b6fa5685f6172bd3f63ac298448a7d7e5d97a62656c0abd39ebd";

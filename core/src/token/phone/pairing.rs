@@ -23,7 +23,7 @@ use crate::token_info;
 const PARTITION_KEY: &str = "partition";
 
 /// Tessera's token info key for the pairing deadline in Unix seconds. Tokens from earlier versions have no deadline.
-pub(crate) const PAIRING_UNTIL: &str = "pairing_until";
+pub(crate) const PAIRING_EXPIRY_KEY: &str = "pairing_until";
 
 /// The first private partition number, and also the size of the private range. Every number fits in an `i32`.
 const PRIVATE_BASE: u32 = 1 << 30;
@@ -52,27 +52,29 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     };
     let until = cx.facts.now.plus_seconds(cx.view.configuration().settings.pairing_seconds()).seconds();
     token.info.insert(PARTITION_KEY.into(), InfoValue::Integer(partition.into()));
-    token.info.insert(PAIRING_UNTIL.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    token
+        .info
+        .insert(PAIRING_EXPIRY_KEY.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
     Ok(partition)
 }
 
 /// If the token uses a shared key, blocks pairing until it is re-enrolled, because its serial is no longer secret.
 pub(super) fn reset(token: &mut TokenV1) {
     if partition_of(token) < PRIVATE_BASE {
-        token.info.insert(PAIRING_UNTIL.into(), InfoValue::Integer(0));
+        token.info.insert(PAIRING_EXPIRY_KEY.into(), InfoValue::Integer(0));
     }
 }
 
 /// Returns true if the partition matches and the token is either within its pairing deadline or already paired.
 pub(crate) fn accepts(token: &TokenV1, partition: u32, now: UnixMillis) -> bool {
-    let is_in_time = match token_info::integer(&token.info, PAIRING_UNTIL) {
+    let is_unexpired = match token_info::integer(&token.info, PAIRING_EXPIRY_KEY) {
         Ok(None) => true,
         Ok(Some(until)) => u64::try_from(until).is_ok_and(|until| now.seconds() <= until),
         Err(_) => false,
     };
     // A paired phone may report its new address at any time.
     partition == partition_of(token)
-        && (is_in_time || token.token_type.rules().pending_state(&token.info).is_none())
+        && (is_unexpired || token.token_type.rules().pending_state(&token.info).is_none())
 }
 
 fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {

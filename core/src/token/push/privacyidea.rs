@@ -32,13 +32,13 @@ const PUBLIC_KEY: &str = "phone_public_key";
 const URL: &str = "callback_url";
 /// Token info keys for the enrollment credential's hash and its expiry time (Unix seconds).
 const CREDENTIAL: &str = "enrollment_credential";
-const CREDENTIAL_UNTIL: &str = "enrollment_until";
+const CREDENTIAL_EXPIRY: &str = "enrollment_until";
 
 const PAIRING_MINUTES: u64 = 10;
 /// Name of the cluster secret that holds the request signing key.
 const SIGNING_KEY: &str = "push-signing-key";
 /// The number of buttons shown on the phone. The user must press the one named in the login prompt.
-const BUTTONS: usize = 3;
+const BUTTON_COUNT: usize = 3;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -129,7 +129,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     set_text(info, APP, PRIVACYIDEA_APP);
     set_text(info, URL, &url);
     set_text(info, CREDENTIAL, &hash(&credential));
-    info.insert(CREDENTIAL_UNTIL.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    info.insert(CREDENTIAL_EXPIRY.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
     if state(info).is_empty() {
         set_state(info, UNPAIRED);
         draft.token.active = false;
@@ -142,7 +142,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
 }
 
 pub(super) fn clear_pairing(info: &mut TokenInfo) {
-    for key in [PUBLIC_KEY, CREDENTIAL, CREDENTIAL_UNTIL] {
+    for key in [PUBLIC_KEY, CREDENTIAL, CREDENTIAL_EXPIRY] {
         info.remove(key);
     }
 }
@@ -178,10 +178,10 @@ impl PhoneEnrollment<'_> {
         cx: &mut Context<'_>,
         token: &TokenV1,
     ) -> Result<Option<(TokenV1, String)>, Stop> {
-        let until = token_info::integer(&token.info, CREDENTIAL_UNTIL).ok().flatten();
-        let is_expired = until
-            .and_then(|until| u64::try_from(until).ok())
-            .is_none_or(|until| until < cx.facts.now.seconds());
+        let expiry = token_info::integer(&token.info, CREDENTIAL_EXPIRY).ok().flatten();
+        let is_expired = expiry
+            .and_then(|expiry| u64::try_from(expiry).ok())
+            .is_none_or(|expiry| expiry < cx.facts.now.seconds());
         let stored_hash = token_info::text(&token.info, CREDENTIAL).unwrap_or_default();
         if is_expired || !constant_time_eq(hash(self.credential).as_bytes(), stored_hash.as_bytes()) {
             return Ok(None);
@@ -209,7 +209,7 @@ pub(crate) struct Phone<'a> {
 
 impl Phone<'_> {
     /// Verifies the phone's signature on `text`.
-    pub(crate) fn has_signed(&self, text: &str, signature: &str) -> bool {
+    pub(crate) fn verify_signature(&self, text: &str, signature: &str) -> bool {
         let is_free =
             self.token.token_type == TokenType::Push && super::uses_privacyidea_app(&self.token.info);
         let key = token_info::text(&self.token.info, PUBLIC_KEY).filter(|_| is_free);
@@ -288,7 +288,7 @@ pub(super) fn issue_challenge(
             format!("{prompt}{CODE_SUFFIX}")
         }
         _ => {
-            while question.buttons.len() < BUTTONS {
+            while question.buttons.len() < BUTTON_COUNT {
                 let letter = char::from(b'A' + u8::try_from(cx.random.below(26)).unwrap_or(0)).to_string();
                 if !question.buttons.contains(&letter) {
                     question.buttons.push(letter);
@@ -302,8 +302,12 @@ pub(super) fn issue_challenge(
     Ok((message, question))
 }
 
-pub(super) fn has_signed(attempt: &Attempt<'_>, question: &PushPrompt, response: &PushResponse) -> bool {
-    let (nonce, serial) = (&question.nonce, attempt.serial);
+pub(super) fn has_valid_signature(
+    attempt: &Attempt<'_>,
+    prompt: &PushPrompt,
+    response: &PushResponse,
+) -> bool {
+    let (nonce, serial) = (&prompt.nonce, attempt.serial);
     let (text, signature) = match (&response.accept, &response.reject) {
         (Some(signature), None) => match &response.answer {
             Some(answer) => (format!("{nonce}|{serial}|{answer}"), signature),
@@ -315,7 +319,7 @@ pub(super) fn has_signed(attempt: &Attempt<'_>, question: &PushPrompt, response:
         },
         _ => return false,
     };
-    Phone { serial, token: attempt.token }.has_signed(&text, signature)
+    Phone { serial, token: attempt.token }.verify_signature(&text, signature)
 }
 
 /// Builds the signed entry that the app receives when polling. All values are strings.

@@ -48,7 +48,7 @@ impl Site {
             site.state.directory.last_mut().unwrap().resolver = directory();
         }
         site.enroll("C1", "1234", "carl", "");
-        site.open_portal();
+        site.enable_portal();
         site
     }
 
@@ -171,9 +171,9 @@ fn sessions_and_links_stop_working() {
     let (link, _) = site.link("dora");
     let sessions =
         [link, site.sign_in(SessionKind::Portal, "dora"), site.sign_in(SessionKind::Userservice, "dora")];
-    assert!(sessions.iter().all(|session| site.is_open(session)));
+    assert!(sessions.iter().all(|session| site.is_valid_session(session)));
     site.set_accounts(DISABLED);
-    assert!(!sessions.iter().any(|session| site.is_open(session)));
+    assert!(!sessions.iter().any(|session| site.is_valid_session(session)));
     let typed =
         SignInFields { login: "dora".to_owned(), password: "pw-dora".into(), ..SignInFields::default() };
     let sign_in = SignIn { kind: SessionKind::Portal, credentials: Credentials::Password(typed) };

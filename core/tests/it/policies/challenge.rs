@@ -17,7 +17,7 @@ fn enroll(site: &mut Site, token_type: &str, serial: &str, seed: &str) {
 
 cases! {
     without_a_policy_the_pin_opens_no_challenge(site) {
-        site.no_challenge(&request("hans", "1234"));
+        site.assert_no_challenge(&request("hans", "1234"));
         assert_eq!(site.failures("H1"), 1);
     }
 
@@ -36,14 +36,14 @@ cases! {
     a_challenge_survives_a_wrong_answer_until_it_expires(site) {
         site.policy(p("challenge_response=*"));
         let id = site.challenge(&request("hans", "1234"));
-        site.no_challenge(&answer("hans", "000000", &id));
+        site.assert_no_challenge(&answer("hans", "000000", &id));
         assert_eq!(site.failures("H1"), 1);
         site.wait(120);
         assert!(site.state.run(&answer("hans", O[0], &id)).unwrap().accepted);
         assert_eq!(site.failures("H1"), 0);
         let id = site.challenge(&request("hans", "1234"));
         site.wait(121);
-        site.no_challenge(&answer("hans", O[1], &id));
+        site.assert_no_challenge(&answer("hans", O[1], &id));
     }
 
     pin_and_otp_still_work_in_one_step(site) {
@@ -51,12 +51,12 @@ cases! {
     }
 
     a_wrong_pin_opens_no_challenge(site) {
-        site.policy(p("challenge_response=HMAC TOTP PW,")).no_challenge(&request("hans", "9999"));
+        site.policy(p("challenge_response=HMAC TOTP PW,")).assert_no_challenge(&request("hans", "9999"));
         assert_eq!(site.failures("H1"), 1);
     }
 
     a_policy_for_another_type_opens_no_challenge(site) {
-        site.policy(p("challenge_response=totp")).no_challenge(&request("hans", "1234"));
+        site.policy(p("challenge_response=totp")).assert_no_challenge(&request("hans", "1234"));
         assert_eq!(site.failures("H1"), 1);
     }
 
@@ -72,13 +72,13 @@ cases! {
         site.policy(p("challenge_response=HMAC,TOTP")).challenge(&request("hans", "1234"));
         site.remove("H1");
         enroll(&mut site, "totp", "T1", crate::tokens::SEED);
-        site.no_challenge(&request("hans", "1234"));
+        site.assert_no_challenge(&request("hans", "1234"));
     }
 
     ocra2_token_is_challenged_by_its_pin_without_a_policy(site) {
         site.remove("H1");
         enroll(&mut site, "ocra2", "O1", crate::tokens::RFC_SEED);
-        site.no_challenge(&request("hans", "4321"));
+        site.assert_no_challenge(&request("hans", "4321"));
         site.challenge(&request("hans", "1234"));
         site.challenge(&with_option(request("hans", "1234"), "data", "10 EUR"));
     }
@@ -87,13 +87,13 @@ cases! {
         site.remove("H1");
         enroll(&mut site, "spass", "P1", "00");
         site.policy(p("challenge_response=*")).check("hans", "1234", true);
-        site.no_challenge(&request("hans", "12345"));
+        site.assert_no_challenge(&request("hans", "12345"));
     }
 
     dpw_token_is_challenged_only_with_data(site) {
         site.remove("H1");
         enroll(&mut site, "dpw", "W1", "secret");
-        site.policy(p("challenge_response=*")).no_challenge(&request("hans", "1234"));
+        site.policy(p("challenge_response=*")).assert_no_challenge(&request("hans", "1234"));
         site.challenge(&with_option(request("hans", "1234"), "data", "x"));
     }
 
@@ -108,16 +108,16 @@ cases! {
             challenges.iter().map(|token| (token.serial.as_str(), token.transaction_id.as_str())).collect();
         let (first, second) = (format!("{transaction_id}.01"), format!("{transaction_id}.02"));
         assert_eq!(ids, [("H1", &*first), ("T1", &*second)]);
-        site.no_challenge(&answer("hans", "000000", transaction_id.as_str()));
+        site.assert_no_challenge(&answer("hans", "000000", transaction_id.as_str()));
         assert_eq!((site.failures("H1"), site.failures("T1")), (1, 1));
         // The fixture's clock is set to 2026-11-21T20:30:00Z. The OTP comes from `oathtool --totp -N`.
         assert!(site.state.run(&answer("hans", "744417", transaction_id.as_str())).unwrap().accepted);
         assert_eq!(&*site.state.last_audit().serial, "T1");
-        site.no_challenge(&answer("hans", O[0], transaction_id.as_str()));
+        site.assert_no_challenge(&answer("hans", O[0], transaction_id.as_str()));
     }
 
     the_user_password_can_open_a_challenge(site) {
-        site.policy(p("challenge_response=*, otppin=1")).no_challenge(&request("hans", "1234"));
+        site.policy(p("challenge_response=*, otppin=1")).assert_no_challenge(&request("hans", "1234"));
         site.challenge(&request("hans", "pw-hans"));
     }
 
@@ -132,26 +132,26 @@ cases! {
         let id = site.challenge(&request("hans", "anything"));
         assert_eq!(site.failures("H1"), 0);
         // An answer never triggers another challenge, so a wrong one counts as a failure.
-        site.no_challenge(&answer("hans", "000000", &id));
+        site.assert_no_challenge(&answer("hans", "000000", &id));
         assert_eq!(site.failures("H1"), 1);
     }
 
     challenges_can_be_restricted_by_client(site) {
         site.policy(p("challenge_response=*").client("10.1.0.0/16"));
         site.from("10.1.0.5").challenge(&request("hans", "1234"));
-        site.from("10.2.0.5").no_challenge(&request("hans", "1234"));
+        site.from("10.2.0.5").assert_no_challenge(&request("hans", "1234"));
     }
 
     a_disabled_token_is_not_challenged(site) {
         site.policy(p("challenge_response=*"));
         site.state.change_token("H1", |token| token.active = false);
-        site.no_challenge(&request("hans", "1234"));
+        site.assert_no_challenge(&request("hans", "1234"));
     }
 
     a_locked_token_is_not_challenged(site) {
         site.policy(p("challenge_response=*"));
         site.state.change_usage("H1", |usage| usage.fail_count = 10);
-        site.no_challenge(&request("hans", "1234"));
+        site.assert_no_challenge(&request("hans", "1234"));
         assert_eq!(site.failures("H1"), 11);
     }
 
@@ -190,13 +190,13 @@ cases! {
     forward_tokens_follow_the_policies(site) {
         let forward = Init { forward_serial: Some("H1".to_owned()), ..init_request("F1", "5678", "eva", "") };
         site.init(&Init { token_type: Some("forward".to_owned()), ..forward }).unwrap();
-        site.no_challenge(&request("eva", "5678"));
+        site.assert_no_challenge(&request("eva", "5678"));
         assert_eq!((site.failures("F1"), site.failures("H1")), (1, 1));
         for list in ["challenge_response=hmac", "challenge_response=forward"] {
             site.policy(p(list)).challenge(&request("eva", "5678"));
         }
         site.policy(p("forwardtoken:no_failcounter_forwarding"));
-        site.no_challenge(&request("eva", "5678000000"));
+        site.assert_no_challenge(&request("eva", "5678000000"));
         assert_eq!((site.failures("F1"), site.failures("H1")), (2, 1));
         site.check("eva", "5678755224", true);
         assert_eq!((site.failures("F1"), site.failures("H1")), (0, 1));

@@ -73,13 +73,13 @@ cases! {
     }
 
     the_user_password_can_trigger_the_sms(site) {
-        site.with_message_token("sms").policy(p("otppin=1")).no_challenge(&request("hans", "1234"));
+        site.with_message_token("sms").policy(p("otppin=1")).assert_no_challenge(&request("hans", "1234"));
         site.challenge(&request("hans", "pw-hans"));
     }
 
     empty_password_triggers_the_sms_in_only_otp_mode(site) {
         site.with_message_token("sms").policy(p("otppin=2")).challenge(&request("hans", ""));
-        site.no_challenge(&request("hans", "000000"));
+        site.assert_no_challenge(&request("hans", "000000"));
         assert_eq!(site.failures("S1"), 1);
     }
 
@@ -95,7 +95,7 @@ cases! {
             site.with_message_token(token_type);
             let id = site.challenge(&request("hans", "1234"));
             let otp = site.received_code();
-            site.no_challenge(&answer("hans", "000000", &id));
+            site.assert_no_challenge(&answer("hans", "000000", &id));
             assert!(site.state.run(&answer("hans", &otp, &id)).unwrap().accepted, "{token_type}");
             assert!(!site.state.run(&answer("hans", &otp, &id)).unwrap().accepted, "{token_type} twice");
             site.remove("S1");
@@ -138,7 +138,7 @@ cases! {
         let MessageBody::Mail(text) = &mail.content.wording else { panic!("{mail:?}") };
         assert!(text.fill(mail.content.placeholder_values(), None).body.expose().ends_with(&pin));
         site.state.set("SMSBlockingTimeout", "0");
-        site.no_challenge(&request("hans", "pw-hans")).challenge(&request("hans", &pin));
+        site.assert_no_challenge(&request("hans", "pw-hans")).challenge(&request("hans", &pin));
     }
 
     pin_email_is_dropped_if_the_token_was_deleted(site) {
@@ -146,7 +146,7 @@ cases! {
         site.provider("email", "post");
         site.policy(p("autoenrollment=email::post").named("N").scope("notification"));
         site.state.failing_providers.insert("A");
-        site.no_challenge(&request("hans", "pw-hans"));
+        site.assert_no_challenge(&request("hans", "pw-hans"));
         site.wait(13);
         site.state.deliver_unclaimed_messages();
         assert!(site.state.messages.is_empty());
@@ -155,7 +155,7 @@ cases! {
     autoenrolled_token_is_deleted_if_delivery_fails(site) {
         site.with_autoenrollment("autoenrollment=*");
         site.state.failing_providers.insert("A");
-        site.no_challenge(&request("hans", "pw-hans"));
+        site.assert_no_challenge(&request("hans", "pw-hans"));
         assert_eq!(site.state.index_len(&IndexKey::TokensOfType(TokenType::Sms)), 0);
     }
 
@@ -217,7 +217,7 @@ cases! {
     failed_email_delivery_still_consumes_the_otp(site) {
         site.with_message_token("email").provider("email", "B");
         site.policy(p("email_provider=B")).state.failing_providers.insert("B");
-        site.no_challenge(&request("hans", "1234"));
+        site.assert_no_challenge(&request("hans", "1234"));
         assert_eq!((site.state.messages.len(), site.state.usage("S1").next_counter), (0, 1));
     }
 
@@ -246,7 +246,7 @@ cases! {
 
     failed_delivery_removes_the_challenge(site) {
         site.with_message_token("sms").state.failing_providers.insert("A");
-        site.no_challenge(&request("hans", "1234"));
+        site.assert_no_challenge(&request("hans", "1234"));
         assert_eq!(site.state.usage("S1").next_counter, 1, "the OTP is still consumed");
         let row = site.state.last_audit();
         assert!(!row.success && row.info.contains("could not be sent") && &*row.serial == "S1", "{row:?}");

@@ -34,7 +34,7 @@ fn is_type_limit_error<T>(outcome: &Result<T, Refusal>) -> bool {
     matches!(outcome, Err(Refusal::TooManyTokensOfType(_)))
 }
 
-fn not_allowed<T>(outcome: &Result<T, Refusal>) -> bool {
+fn is_denied<T>(outcome: &Result<T, Refusal>) -> bool {
     matches!(outcome, Err(Refusal::NotAllowed(_)))
 }
 
@@ -56,14 +56,14 @@ cases! {
         }
         site.enroll("X1", "1234", "", "r2");
         site.policy(e("tokencount=4").realm("r1"));
-        assert!(not_allowed(&site.init(&init_request("H5", "", "eva", ""))));
-        assert!(not_allowed(&assign(&mut site, &["X1"], "eva")));
+        assert!(is_denied(&site.init(&init_request("H5", "", "eva", ""))));
+        assert!(is_denied(&assign(&mut site, &["X1"], "eva")));
         assert_eq!(set_active(&mut site, "H4", true), Ok(1), "already counted");
         site.state.run(&Unassign { serial: Some("H4".to_owned()), pin: None }).unwrap();
-        assert!(not_allowed(&site.init(&init_request("H5", "", "eva", ""))), "unassigning frees nothing");
+        assert!(is_denied(&site.init(&init_request("H5", "", "eva", ""))), "unassigning frees nothing");
         set_active(&mut site, "H4", false).unwrap();
         assert_eq!(site.init(&init_request("H5", "", "eva", "")).as_deref(), Ok("H5"));
-        assert!(not_allowed(&set_active(&mut site, "H4", true)));
+        assert!(is_denied(&set_active(&mut site, "H4", true)));
         assert_eq!(site.init(&init_request("H5", "", "eva", "")).as_deref(), Ok("H5"), "enrolled again");
         assert_eq!(site.init(&init_request("M1", "", "max", "r2")).as_deref(), Ok("M1"), "another realm");
     }
@@ -75,7 +75,7 @@ cases! {
             set_active(&mut site, serial, false).unwrap();
         }
         site.policy(e("tokencount=2").realm("r1"));
-        assert!(not_allowed(&set_active(&mut site, "X*", true)));
+        assert!(is_denied(&set_active(&mut site, "X*", true)));
         assert_eq!(set_active(&mut site, "X1", true), Ok(1));
     }
 

@@ -16,14 +16,14 @@ fn limit(site: &mut Site, key: &str, value: &str) {
 }
 
 /// Exhausts H1 with two successful logins.
-fn use_up(site: &mut Site) {
+fn exhaust_token(site: &mut Site) {
     limit(site, "count_auth_success_max", "2");
     site.check("hans", &pin_and_otp(0), true).check("hans", &pin_and_otp(1), true);
 }
 
 cases! {
     the_last_allowed_login_leaves_the_token_enabled(site) {
-        use_up(site.policy(DISABLE));
+        exhaust_token(site.policy(DISABLE));
         assert!(site.state.token("H1").active);
     }
 
@@ -32,7 +32,7 @@ cases! {
         limit(&mut site, "count_auth_max", "1");
         let id = site.challenge(&request("hans", "1234"));
         assert!(site.state.run(&answer("hans", O[0], &id)).unwrap().accepted);
-        site.no_challenge(&request("hans", "1234"));
+        site.assert_no_challenge(&request("hans", "1234"));
         assert!(!site.state.token("H1").active);
     }
 
@@ -47,7 +47,7 @@ cases! {
     }
 
     a_used_up_token_is_disabled_at_the_next_login(site) {
-        use_up(site.policy(DISABLE));
+        exhaust_token(site.policy(DISABLE));
         site.state.caller.administrator = None;
         site.check("hans", &pin_and_otp(2), false);
         assert!(!site.state.token("H1").active);
@@ -57,7 +57,7 @@ cases! {
     }
 
     deleting_an_exhausted_token_leaves_its_owner_tokenless(site) {
-        use_up(site.policy(DELETE));
+        exhaust_token(site.policy(DELETE));
         site.check("hans", &pin_and_otp(2), false);
         assert!(!site.has("H1"));
         site.check("hans", "pw-hans", false);
@@ -65,7 +65,7 @@ cases! {
     }
 
     without_a_policy_a_used_up_token_stays_enabled(site) {
-        use_up(&mut site);
+        exhaust_token(&mut site);
         site.check("hans", &pin_and_otp(2), false);
         assert!(site.state.token("H1").active);
         assert_eq!(site.failures("H1"), 1);
@@ -100,27 +100,27 @@ cases! {
     }
 
     a_disabled_token_is_not_deleted(site) {
-        use_up(site.policy(DELETE));
+        exhaust_token(site.policy(DELETE));
         site.state.change_token("H1", |token| token.active = false);
         site.check("hans", &pin_and_otp(2), false);
         assert!(site.has("H1"));
     }
 
     a_locked_token_is_not_deleted(site) {
-        use_up(site.policy(DELETE));
+        exhaust_token(site.policy(DELETE));
         site.state.change_usage("H1", |usage| usage.fail_count = 10);
         site.check("hans", &pin_and_otp(2), false);
         assert!(site.has("H1"));
     }
 
     deleting_beats_disabling(site) {
-        use_up(site.policy(DISABLE).policy(DELETE.named("Q")));
+        exhaust_token(site.policy(DISABLE).policy(DELETE.named("Q")));
         site.check("hans", &pin_and_otp(2), false);
         assert!(!site.has("H1"));
     }
 
     login_with_another_token_deletes_the_exhausted_token(site) {
-        use_up(site.policy(DELETE));
+        exhaust_token(site.policy(DELETE));
         site.enroll("T1", "1234", "hans", "");
         site.check("hans", &pin_and_otp(0), true);
         assert!(!site.has("H1") && site.has("T1"));
@@ -142,7 +142,7 @@ cases! {
     }
 
     reenabled_exhausted_token_is_disabled_again(site) {
-        use_up(site.policy(DISABLE));
+        exhaust_token(site.policy(DISABLE));
         site.check("hans", &pin_and_otp(2), false);
         site.state.change_token("H1", |token| token.active = true);
         site.check("hans", &pin_and_otp(2), false);
@@ -150,7 +150,7 @@ cases! {
     }
 
     a_disabled_token_makes_room_for_another_one(site) {
-        use_up(site.policy(DISABLE).policy(p("tokencount=1").named("N").scope("enrollment").realm("r1")));
+        exhaust_token(site.policy(DISABLE).policy(p("tokencount=1").named("N").scope("enrollment").realm("r1")));
         let another = init_request("H2", "1234", "eva", "");
         assert!(site.init(&another).is_err());
         site.check("hans", &pin_and_otp(2), false);
@@ -168,7 +168,7 @@ fn a_policy_that_does_not_apply_deletes_nothing() {
         p("!delete_on_authentication_exceed"),
     ] {
         let mut site = Site::new();
-        use_up(&mut site);
+        exhaust_token(&mut site);
         assert!(site.policy(policy).check("hans", &pin_and_otp(2), false).has("H1"), "{policy:?}");
     }
 }

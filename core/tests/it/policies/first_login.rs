@@ -16,7 +16,7 @@ use tessera_core::token::init::Init;
 use super::cases;
 use super::site::{Site, answer, p, request};
 use crate::authenticator::Authenticator;
-use crate::tokens::answers_transaction;
+use crate::tokens::answer_is_accepted;
 
 /// Prepares a site where hans has no token yet.
 fn prepare(site: &mut Site, action: &str) {
@@ -42,7 +42,7 @@ fn invite(site: &mut Site) -> Invitation {
 cases! {
     totp_is_enrolled_at_login_and_its_first_otp_logs_in(site) {
         prepare(&mut site, "autoenrollment=totp, maxtoken=1");
-        site.no_challenge(&request("hans", "wrong"));
+        site.assert_no_challenge(&request("hans", "wrong"));
         let repeatable = Check { idempotency_key: Some("key".to_owned()), ..request("hans", "pw-hans") };
         let writes = site.state.decide(&repeatable).txn.writes;
         assert!(!format!("{writes:?}").contains("otpauth") && !writes.iter().any(|(_, record)| matches!(record, Some(Record::Reply(_)))));
@@ -50,11 +50,11 @@ cases! {
         let verdict = site.verdict("hans", "pw-hans");
         let (url, id) = (verdict.challenges()[0].enrollment_url().unwrap(), verdict.challenges()[0].transaction_id.as_str());
         site.wait(400);
-        site.no_challenge(&answer("hans", "000000", id));
+        site.assert_no_challenge(&answer("hans", "000000", id));
         let code = site.code(url);
-        site.check("hans", &code, false).no_challenge(&answer("eva", &code, id));
+        site.check("hans", &code, false).assert_no_challenge(&answer("eva", &code, id));
         assert!(site.state.run(&answer("hans", &code, id)).unwrap().accepted);
-        site.check("hans", &format!("pw-hans{code}"), false).no_challenge(&request("hans", "pw-hans"));
+        site.check("hans", &format!("pw-hans{code}"), false).assert_no_challenge(&request("hans", "pw-hans"));
         let code = site.code(url);
         site.check("hans", &format!("pw-hans{code}"), true);
     }
@@ -70,7 +70,7 @@ cases! {
             let public_key = serde_json::from_str(public_key).unwrap();
             let created = if name == "signrequest" { key.get(&public_key) } else { key.create(&public_key) };
             for is_first in [true, false] {
-                assert_eq!(answers_transaction(&mut site.state, asked.transaction_id.as_str(), &created), is_first);
+                assert_eq!(answer_is_accepted(&mut site.state, asked.transaction_id.as_str(), &created), is_first);
             }
         }
     }
@@ -78,7 +78,7 @@ cases! {
     text_only_client_triggers_a_single_link_email(site) {
         prepare(&mut site, "autoenrollment=totp, autoenrollment_link");
         site.state.failing_providers.insert("mail");
-        site.no_challenge(&request("hans", "pw-hans"));
+        site.assert_no_challenge(&request("hans", "pw-hans"));
         site.state.failing_providers.clear();
         for _ in 0..2 {
             let verdict = site.verdict("hans", "pw-hans");

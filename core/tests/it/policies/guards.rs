@@ -32,13 +32,13 @@ use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use super::site::{Site, init_request, p};
-use crate::phone::{PUBLIC, sign_text};
+use crate::phone::{PUBLIC_KEY, sign_text};
 use crate::state::TestState;
 
 const PASSWORD: &str = "pw-hans";
 const PIN: &str = "1234";
-const ADMINS: &str = "linotp_admins";
-const LOGINS: [EntryPoint; 3] = [EntryPoint::Validate, EntryPoint::Radius, EntryPoint::Plugin];
+const ADMIN_REALM: &str = "linotp_admins";
+const LOGIN_ENTRY_POINTS: [EntryPoint; 3] = [EntryPoint::Validate, EntryPoint::Radius, EntryPoint::Plugin];
 
 /// The self-service policy that the manual recommends.
 const RECOMMENDED_POLICY: &str =
@@ -161,7 +161,7 @@ impl Site {
         let administrator = Administrator {
             login: "hans".to_owned(),
             lowercase_login: None,
-            realm: ADMINS.to_owned(),
+            realm: ADMIN_REALM.to_owned(),
             resolver: TestState::spec(resolver),
         };
         self.state.run(&SecondFactor { administrator, otp: Some(otp.into()), transaction: None })
@@ -180,7 +180,7 @@ impl Site {
         let phone = EnrollPhone {
             serial: "P1".to_owned(),
             credential: credential.unwrap().into(),
-            public_key: PUBLIC.to_owned(),
+            public_key: PUBLIC_KEY.to_owned(),
         };
         self.state.run(&phone).unwrap();
         let first = Check {
@@ -189,7 +189,7 @@ impl Site {
             ..super::site::request("", PIN)
         };
         let verdict = self.state.run(&first).unwrap();
-        assert!(self.tap(verdict.challenges()));
+        assert!(self.approve_push(verdict.challenges()));
     }
 
     /// Returns the nonce and text of the open push prompt among these challenges.
@@ -206,7 +206,7 @@ impl Site {
     }
 
     /// Confirms this login's push prompt. Returns false if there is none.
-    fn tap(&mut self, challenges: &[ChallengedToken]) -> bool {
+    fn approve_push(&mut self, challenges: &[ChallengedToken]) -> bool {
         let Some((nonce, _)) = self.prompt(challenges) else { return false };
         let signature = sign_text(&format!("{nonce}|P1"));
         let decision = PrivacyideaPushResponse {

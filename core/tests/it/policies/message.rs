@@ -41,8 +41,8 @@ struct ComposedMessage {
     to: String,
     sms: String,
     mail: Mail,
-    may_be_triggered: bool,
-    sends_next: bool,
+    can_trigger: bool,
+    auto_sms: bool,
 }
 
 impl Request for Message<'_> {
@@ -69,8 +69,8 @@ impl Request for Message<'_> {
             to: address(cx, self.channel, &recipient, self.stored)?,
             sms: sms_text(cx, &recipient, &options)?.fill(values).expose().to_owned(),
             mail: mail_text(cx, &recipient)?.fill(values, None),
-            may_be_triggered: may_trigger_sms(cx, &token)?,
-            sends_next: sends_next_sms(cx, user.as_ref())?,
+            can_trigger: may_trigger_sms(cx, &token)?,
+            auto_sms: sends_next_sms(cx, user.as_ref())?,
         })
     }
 }
@@ -114,8 +114,8 @@ impl Site {
     }
 
     #[track_caller]
-    fn sends_next(&mut self, user: &str) -> bool {
-        self.message(Channel::Sms, user, &[]).sends_next
+    fn auto_sms(&mut self, user: &str) -> bool {
+        self.message(Channel::Sms, user, &[]).auto_sms
     }
 
     /// Gives hans, eva and max the tokens S1, S2 and S3, respectively.
@@ -215,7 +215,7 @@ cases! {
 
     next_sms_is_sent_only_with_autosms(site) {
         site.with_phones();
-        assert!(!site.sends_next("hans"));
+        assert!(!site.auto_sms("hans"));
         for (policy, hans, eva, max) in [
             (p("autosms"), true, true, true),
             (p("autosms").user("").client(""), true, true, true),
@@ -227,7 +227,7 @@ cases! {
             (p("!autosms"), false, false, false),
         ] {
             site.policy(policy);
-            let follows = ["hans", "eva", "max@r2"].map(|user| site.sends_next(user));
+            let follows = ["hans", "eva", "max@r2"].map(|user| site.auto_sms(user));
             assert_eq!(follows, [hans, eva, max], "{policy:?}");
         }
     }
@@ -268,12 +268,12 @@ cases! {
     an_sms_can_be_triggered_only_in_the_realms_of_the_policy(site) {
         let text = [("challenge", "OTP <otp> submitted!")];
         let before = site.with_phones().message(Channel::Sms, "hans", &text);
-        assert_eq!((before.sms.as_str(), before.may_be_triggered), ("OTP 287082 submitted!", false));
+        assert_eq!((before.sms.as_str(), before.can_trigger), ("OTP 287082 submitted!", false));
         site.state.change_token("S1", |token| token.realms = ["r2", "r1"].map(RealmName::from).to_vec());
         site.policy(p("trigger_sms").realm("r1"));
-        assert!(site.message(Channel::Sms, "hans", &text).may_be_triggered);
+        assert!(site.message(Channel::Sms, "hans", &text).can_trigger);
         site.policy(p("trigger_sms").realm("r12"));
-        assert!(!site.message(Channel::Sms, "hans", &text).may_be_triggered);
+        assert!(!site.message(Channel::Sms, "hans", &text).can_trigger);
     }
 
     a_long_text_with_special_characters_is_sent_unchanged(site) {

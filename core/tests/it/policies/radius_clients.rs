@@ -140,7 +140,7 @@ cases! {
         site.with_vpn().policy(p("auth_cache=1h, challenge_response=*"));
         let sent = answer("hans", O[0], &site.challenge(&request("hans", "1234")));
         assert!(site.state.run(&sent).unwrap().accepted);
-        site.no_challenge(&sent).check("hans", O[0], false);
+        site.assert_no_challenge(&sent).check("hans", O[0], false);
         site.with_message_token("sms").challenge(&request("hans", "1234"));
         let typed = format!("1234{}", site.texts()[0]);
         site.check("hans", &typed, true).check("hans", &typed, false);

@@ -23,13 +23,13 @@ use super::site::{O, Site, init_request, p, pin_and_otp, request};
 use crate::tokens::{RFC_SEED, init};
 
 impl Site {
-    pub(super) fn open_portal(&mut self) {
+    pub(super) fn enable_portal(&mut self) {
         self.allow("enrollTOTP, verify, disable, enable, delete");
         self.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
         self.state.set("selfservice.url", "https://otp.example.org");
     }
 
-    pub(super) fn is_open(&mut self, session: &SessionCredential) -> bool {
+    pub(super) fn is_valid_session(&mut self, session: &SessionCredential) -> bool {
         match self.run_action(session, ShowAccount) {
             Ok(_) => true,
             Err(Refusal::NoSession) => false,
@@ -131,13 +131,13 @@ const CHANGES: [Case; 16] = [
 fn revoking_a_token_ends_the_sessions_of_its_owner_only() {
     for (name, change, survives) in CHANGES {
         let mut site = Site::new();
-        site.open_portal();
+        site.enable_portal();
         let sessions = [SessionKind::Portal, SessionKind::Userservice].map(|kind| site.sign_in(kind, "hans"));
         let (other, (link, _)) = (site.sign_in(SessionKind::Portal, "eva"), site.link("hans"));
         change(&mut site);
-        assert_eq!(sessions.map(|session| site.is_open(&session)), [survives; 2], "{name}");
-        assert!(site.is_open(&other), "{name}");
-        assert!(site.is_open(&link), "{name}: the helpdesk's link may be for the replacement");
+        assert_eq!(sessions.map(|session| site.is_valid_session(&session)), [survives; 2], "{name}");
+        assert!(site.is_valid_session(&other), "{name}");
+        assert!(site.is_valid_session(&link), "{name}: the helpdesk's link may be for the replacement");
     }
 }
 
@@ -149,35 +149,39 @@ fn blocking_a_user_without_tokens_ends_sessions_links_and_enrollments() {
     let blocks: [fn(&mut Site); 2] = [|site| site.block("eva"), remove];
     for block in blocks {
         let mut site = Site::new();
-        site.open_portal();
+        site.enable_portal();
         let (session, other) =
             (site.sign_in(SessionKind::Portal, "eva"), site.sign_in(SessionKind::Portal, "hans"));
         block(&mut site);
         assert!(site.state.last_audit().success);
-        assert!(!site.is_open(&session));
+        assert!(!site.is_valid_session(&session));
 
         let (link, prepared) = site.link("eva");
         let session = site.sign_in(SessionKind::Portal, "eva");
         let pending = site.begin(&session, "totp", None).unwrap();
         block(&mut site);
-        assert!(!site.is_open(&session) && !site.is_open(&link) && site.is_open(&other));
+        assert!(
+            !site.is_valid_session(&session)
+                && !site.is_valid_session(&link)
+                && site.is_valid_session(&other)
+        );
         assert!(!site.has(&prepared) && !site.has(pending.serial.as_str()));
     }
 }
 
 cases! {
     session_that_makes_the_change_survives(site) {
-        site.open_portal();
+        site.enable_portal();
         let own = site.verified_session();
         for (change, ends_others) in [(Change::Disable, true), (Change::Enable, false), (Change::Delete, true)] {
             let other = site.sign_in(SessionKind::Userservice, "hans");
             assert!(site.run_action(&own, ChangeToken { serial: Some("H1".to_owned()), change }).unwrap());
-            assert_eq!((site.is_open(&own), site.is_open(&other)), (true, !ends_others));
+            assert_eq!((site.is_valid_session(&own), site.is_valid_session(&other)), (true, !ends_others));
         }
     }
 
     pending_token_of_an_ended_session_is_removed(site) {
-        site.open_portal();
+        site.enable_portal();
         let thief = site.verified_session();
         let pending = site.begin(&thief, "totp", None).unwrap();
         site.report_lost("H1");
@@ -185,14 +189,14 @@ cases! {
     }
 
     revoking_a_pending_token_ends_its_link_but_not_sessions(site) {
-        site.open_portal();
+        site.enable_portal();
         let session = site.sign_in(SessionKind::Portal, "hans");
         let ends: [fn(&mut Site, &str); 3] = [|site, serial| site.set_active(serial, false), Site::report_lost, Site::remove];
         for end in ends {
             let (link, serial) = site.link("hans");
-            assert!(site.is_open(&link));
+            assert!(site.is_valid_session(&link));
             end(&mut site, &serial);
-            assert!(!site.is_open(&link) && site.is_open(&session));
+            assert!(!site.is_valid_session(&link) && site.is_valid_session(&session));
         }
     }
 
@@ -208,19 +212,19 @@ cases! {
     }
 
     revoking_the_target_signs_out_the_forward_token_owner(site) {
-        site.open_portal();
+        site.enable_portal();
         site.enroll("H2", "1234", "hans", "");
         let forward = Init { token_type: Some("forward".to_owned()), forward_serial: Some("H1".to_owned()), ..init_request("F1", "1", "eva", "") };
         site.init(&forward).unwrap();
         let session = site.sign_in(SessionKind::Portal, "eva");
         site.remove("H2");
-        assert!(site.is_open(&session));
+        assert!(site.is_valid_session(&session));
         site.remove("H1");
-        assert!(!site.is_open(&session));
+        assert!(!site.is_valid_session(&session));
     }
 
     sign_out_covers_other_resolvers_but_not_other_users_with_the_same_id(site) {
-        site.open_portal();
+        site.enable_portal();
         site.enroll("H2", "1234", "eva", "");
         site.add_user("res2", "hans", &[]);
         site.state.add_user("res2", "zoe", "id-eva");
@@ -233,18 +237,18 @@ cases! {
             site.sign_in(SessionKind::Portal, login)
         });
         site.set_active("H*", false);
-        assert!(!site.is_open(&hans) && site.is_open(&zoe));
+        assert!(!site.is_valid_session(&hans) && site.is_valid_session(&zoe));
     }
 
     concurrent_sign_in_conflicts_with_revocation(site) {
-        site.open_portal();
+        site.enable_portal();
         let decided = site.state.decide(&SetActive { selection: Selection::serial("H1"), active: false });
         site.sign_in(SessionKind::Portal, "hans");
         assert!(matches!(site.state.apply(decided.txn), Outcome::Conflict(..)));
     }
 
     a_login_does_not_read_sessions(site) {
-        site.open_portal();
+        site.enable_portal();
         let decided = site.state.decide(&request("hans", &pin_and_otp(0)));
         assert!(decided.reply.unwrap().accepted);
         assert!(!decided.txn.expects.iter().any(|read| matches!(
@@ -254,7 +258,7 @@ cases! {
     }
 
     revoked_cached_logins_stay_invalid(site) {
-        site.open_portal();
+        site.enable_portal();
         site.policy(p("auth_cache=1h"));
         let [first, second] = [O[0], O[1]].map(|otp| format!("1234{otp}"));
         site.check("hans", &first, true).check("hans", &first, true);
@@ -266,7 +270,7 @@ cases! {
     }
 
     ending_sessions_requires_realm_permission_and_keeps_tokens(site) {
-        site.open_portal();
+        site.enable_portal();
         let [hans, eva] = ["hans", "eva"].map(|login| site.sign_in(SessionKind::Portal, login));
         let (link, _) = site.link("hans");
         let end = |user: &str| EndSessions { user: UserParams::login(user) };
@@ -276,12 +280,12 @@ cases! {
             let refusal = site.as_admin(administrator).state.run(&end(user)).unwrap_err();
             assert!(matches!(refusal, Refusal::NotAllowed(_)), "{administrator} {user}: {refusal}");
         }
-        assert!(site.is_open(&hans));
+        assert!(site.is_valid_session(&hans));
         assert_eq!(site.state.run(&end("nobody")), Err(Refusal::UnknownUser("nobody".to_owned())));
         assert_eq!(site.state.run(&end("hans")).unwrap().sessions, 1);
         let row = site.state.last_audit();
         assert_eq!((row.success, &*row.user, &*row.info), (true, "hans", "sessions ended: 1"));
-        assert!(!site.is_open(&hans) && site.is_open(&eva) && site.is_open(&link));
+        assert!(!site.is_valid_session(&hans) && site.is_valid_session(&eva) && site.is_valid_session(&link));
         site.check("hans", &pin_and_otp(0), true);
     }
 }

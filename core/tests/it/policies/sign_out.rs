@@ -32,7 +32,7 @@ impl Site {
         sessions.map(|session| is_signed_out(&self.state, session))
     }
 
-    fn end_as(&mut self, session: Option<&AdminSession>, login: &str) {
+    fn end_sessions_as(&mut self, session: Option<&AdminSession>, login: &str) {
         self.state.caller.session = session.cloned();
         let user = UserParams::login(&format!("{login}@linotp_admins"));
         assert!(self.state.run(&EndSessions { user }).unwrap().administrator);
@@ -48,7 +48,7 @@ cases! {
         site.state.now = UnixMillis(site.state.now.0 - 2000);
         let later = site.admin_session("hans", "3");
         assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, false]);
-        site.end_as(None, "hans");
+        site.end_sessions_as(None, "hans");
         assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, true]);
     }
 
@@ -57,13 +57,13 @@ cases! {
         let (own, other) = (site.admin_session("hans", "1"), site.admin_session("hans", "2"));
         site.state.caller.session = Some(own.clone());
         site.set_active("H1", false);
-        site.end_as(Some(&own), "hans");
+        site.end_sessions_as(Some(&own), "hans");
         assert_eq!(site.signed_out([&own, &other]), [false, true]);
         let eva = site.admin_session("eva", "3");
-        site.end_as(Some(&eva), "hans");
+        site.end_sessions_as(Some(&eva), "hans");
         assert_eq!(site.signed_out([&own, &eva]), [true, false]);
         // Simulate a request that was authenticated just before the sign-out.
-        site.end_as(Some(&own), "hans");
+        site.end_sessions_as(Some(&own), "hans");
         assert_eq!(site.signed_out([&own]), [true]);
     }
 

@@ -208,7 +208,7 @@ impl Site {
 
     /// Asserts that a login is rejected without a challenge.
     #[track_caller]
-    pub(super) fn no_challenge(&mut self, request: &Check) -> &mut Self {
+    pub(super) fn assert_no_challenge(&mut self, request: &Check) -> &mut Self {
         let verdict = self.state.run(request).unwrap();
         assert_eq!((verdict.accepted, &verdict.challenge), (false, &None), "{request:?}");
         self

@@ -200,7 +200,7 @@ fn requesting_an_unknown_token_does_not_trigger_a_fallback() {
     {
         let mut site = Site::new();
         site.policy(p(action));
-        site.no_challenge(&Check { token_type: some(token_type), ..request("hans", pass) });
-        site.no_challenge(&Check { serial: some(serial), ..request("hans", pass) });
+        site.assert_no_challenge(&Check { token_type: some(token_type), ..request("hans", pass) });
+        site.assert_no_challenge(&Check { serial: some(serial), ..request("hans", pass) });
     }
 }

@@ -11,7 +11,7 @@ use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use crate::authenticator::Authenticator;
 use crate::state::TestState;
-use crate::tokens::{add_policy, answers_transaction, check_request, run, seedless};
+use crate::tokens::{add_policy, answer_is_accepted, check_request, run, seedless_init};
 
 /// Returns the standard test state with a relying party id configured.
 pub(super) fn state() -> TestState {
@@ -22,7 +22,7 @@ pub(super) fn state() -> TestState {
 }
 
 pub(super) fn request(serial: &str, answer: Option<String>) -> Init {
-    Init { attestation: answer, ..seedless("fido2", serial, "pin", "alice") }
+    Init { attestation: answer, ..seedless_init("fido2", serial, "pin", "alice") }
 }
 
 /// Starts a registration and returns the options for the browser.
@@ -56,7 +56,7 @@ fn challenge(state: &mut TestState) -> (String, Value) {
 pub(super) fn log_in(state: &mut TestState, device: &mut Authenticator) -> bool {
     let (transaction, options) = challenge(state);
     let signed = device.get(&options);
-    answers_transaction(state, &transaction, &signed)
+    answer_is_accepted(state, &transaction, &signed)
 }
 
 #[test]
@@ -71,8 +71,8 @@ fn a_passkey_is_registered_and_used() {
 
     let (transaction, public_key) = challenge(&mut state);
     let signed = device.get(&public_key);
-    assert!(answers_transaction(&mut state, &transaction, &signed));
-    assert!(!answers_transaction(&mut state, &transaction, &signed), "already answered");
+    assert!(answer_is_accepted(&mut state, &transaction, &signed));
+    assert!(!answer_is_accepted(&mut state, &transaction, &signed), "already answered");
     assert!(log_in(&mut state, &mut device));
     assert_eq!(state.usage("F1").next_counter, 4, "one more than the last counter");
 }
@@ -86,7 +86,7 @@ fn pin_prefix_must_be_correct() {
         let (transaction, options) = challenge(&mut state);
         let signed = device.get(&options);
         assert_eq!(
-            answers_transaction(&mut state, &transaction, &format!("{pin}{signed}")),
+            answer_is_accepted(&mut state, &transaction, &format!("{pin}{signed}")),
             accepted,
             "{pin}"
         );
@@ -106,22 +106,22 @@ fn invalid_assertions_are_rejected_with_an_audit_reason() {
     expect(&mut state, &mut device, "an origin that is not allowed");
     add_policy(&mut state, "more", "enrollment", "fido2_origins=https://a.example https://example.net", "*");
     assert!(log_in(&mut state, &mut device), "a policy allows the origin");
-    device.verifies = false;
+    device.verifies_user = false;
     assert!(log_in(&mut state, &mut device));
     add_policy(&mut state, "uv", "authentication", "fido2_user_verification_requirement=required", "*");
     expect(&mut state, &mut device, "did not verify the user");
 }
 
 #[test]
-fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
+fn clone_detection_tolerates_reordered_responses() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     register(&mut state, "F1", &mut device);
     // With two browser tabs open, the second response may arrive first.
     let (first, second) = (challenge(&mut state), challenge(&mut state));
     let early = device.get(&first.1);
     let late = device.get(&second.1);
-    assert!(answers_transaction(&mut state, &second.0, &late));
-    assert!(!answers_transaction(&mut state, &first.0, &early));
+    assert!(answer_is_accepted(&mut state, &second.0, &late));
+    assert!(!answer_is_accepted(&mut state, &first.0, &early));
     assert!(state.token("F1").active);
     // The device stops reporting a signature counter, as password managers do.
     let last_counter = std::mem::replace(&mut device.counter, 0);
@@ -136,7 +136,7 @@ fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
 }
 
 #[test]
-fn a_device_without_counter_stays_usable() {
+fn device_without_a_counter_stays_usable() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     device.counter = 0;
     register(&mut state, "F1", &mut device);
@@ -159,7 +159,7 @@ fn registration_excludes_existing_passkeys() {
 }
 
 #[test]
-fn the_second_step_leaves_owner_realms_and_pin_alone() {
+fn second_step_preserves_owner_realms_and_pin() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     add_policy(&mut state, "pin", "enrollment", "otp_pin_random=8", "*");
     let public_key = creation_options(&mut state, "F1");
@@ -242,9 +242,9 @@ fn passkey_identifies_its_owner() {
     let user = first.user.unwrap();
     assert_eq!((user.login.as_str(), user.realm.as_str(), user.serial.as_str()), ("alice", "corp", "F1"));
     assert_eq!(reason, "the challenge was answered before");
-    device.verifies = false;
+    device.verifies_user = false;
     assert_eq!(log_in_usernameless(&mut state, &mut device).1.user, None, "user verification is required");
-    device.verifies = true;
+    device.verifies_user = true;
     assert_eq!(log_in_usernameless(&mut state, &mut Authenticator::new(2)).1.user, None);
 }
 

@@ -6,9 +6,9 @@ use crate::state::TestState;
 use crate::tokens::add_policy;
 
 const OTP: &str = "https://otp.example.org";
-const WIKI: &str = "https://wiki.example.org";
+const WIKI_ORIGIN: &str = "https://wiki.example.org";
 
-fn restricted() -> TestState {
+fn strict_state() -> TestState {
     let mut state = state();
     state.set("security.passkey_origins", "True");
     state
@@ -43,11 +43,11 @@ fn expect(state: &mut TestState, device: &mut Authenticator, cases: &[(&str, boo
 
 #[test]
 fn passkey_defaults_to_its_registration_origin() {
-    let mut state = restricted();
+    let mut state = strict_state();
     set_origins(&mut state, "https://portal.example.net");
     let mut device = register(&mut state, OTP).unwrap();
     let others = [("https://otp.example.org:8443", false), ("https://a.otp.example.org", false)];
-    expect(&mut state, &mut device, &[(OTP, true), (WIKI, false), ("https://example.org", true)]);
+    expect(&mut state, &mut device, &[(OTP, true), (WIKI_ORIGIN, false), ("https://example.org", true)]);
     expect(&mut state, &mut device, &others);
     expect(
         &mut state,
@@ -61,39 +61,39 @@ fn configured_origins_replace_the_default() {
     let by_policy: fn(&mut TestState) = |state| set_origins(state, "https://OTP.example.org:443/");
     let by_setting: fn(&mut TestState) = |state| state.set("selfservice.url", "https://otp.example.org/mfa");
     for name in [by_policy, by_setting] {
-        let mut state = restricted();
-        let mut device = register(&mut state, WIKI).unwrap();
+        let mut state = strict_state();
+        let mut device = register(&mut state, WIKI_ORIGIN).unwrap();
         name(&mut state);
-        expect(&mut state, &mut device, &[(OTP, true), (WIKI, false), ("https://example.org", true)]);
+        expect(&mut state, &mut device, &[(OTP, true), (WIKI_ORIGIN, false), ("https://example.org", true)]);
 
-        let mut state = restricted();
+        let mut state = strict_state();
         name(&mut state);
-        assert!(register(&mut state, WIKI).is_none());
+        assert!(register(&mut state, WIKI_ORIGIN).is_none());
         assert!(register(&mut state, OTP).is_some());
     }
 }
 
 #[test]
-fn foreign_origin_is_accepted_only_while_configured() {
-    let mut state = restricted();
+fn other_origin_is_accepted_only_while_configured() {
+    let mut state = strict_state();
     set_origins(&mut state, "https://portal.example.net");
     let mut device = register(&mut state, "https://portal.example.net").unwrap();
     set_origins(&mut state, "https://other.example.net");
-    expect(&mut state, &mut device, &[("https://portal.example.net", false), (WIKI, false)]);
+    expect(&mut state, &mut device, &[("https://portal.example.net", false), (WIKI_ORIGIN, false)]);
 }
 
 #[test]
 fn an_upgraded_cluster_accepts_subdomains_until_the_setting_is_on() {
     let mut state = state();
     let mut device = register(&mut state, OTP).unwrap();
-    expect(&mut state, &mut device, &[(WIKI, true)]);
+    expect(&mut state, &mut device, &[(WIKI_ORIGIN, true)]);
     state.set("security.passkey_origins", "True");
-    expect(&mut state, &mut device, &[(WIKI, false), (OTP, true)]);
+    expect(&mut state, &mut device, &[(WIKI_ORIGIN, false), (OTP, true)]);
 }
 
 #[test]
 fn bare_host_name_from_windows_is_accepted() {
-    for mut state in [state(), restricted()] {
+    for mut state in [state(), strict_state()] {
         set_origins(&mut state, OTP);
         let foreign = [
             "",

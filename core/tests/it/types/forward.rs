@@ -64,7 +64,7 @@ fn failures_are_forwarded_and_cleared() {
 
 /// If one login checks both tokens, updating the target must not overwrite the change made via the forward token.
 #[test]
-fn target_in_the_same_login_does_not_lose_its_counter() {
+fn target_counter_is_kept_when_both_tokens_are_checked() {
     let mut state = with_token(&init("B", SEED, "other", "alice"));
     enroll(&mut state, &forward("B"));
     state.change_usage("B", |usage| usage.fail_count = 3);

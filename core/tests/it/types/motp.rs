@@ -77,8 +77,8 @@ fn generated_seed_is_uppercase_and_takes_precedence() {
     let both = SeedSource { provided: Some(SecretText::from(SEED)), generate: true };
     let enrolled = enroll(&mut state, &Init { seed: both, ..motp() });
     let seed = enrolled.seed_text.unwrap();
-    let upper = |c: char| c.is_ascii_digit() || ('A'..='F').contains(&c);
-    assert!(seed.expose().len() == 16 && seed.expose().chars().all(upper), "{}", seed.expose());
+    let is_upper_hex = |c: char| c.is_ascii_digit() || ('A'..='F').contains(&c);
+    assert!(seed.expose().len() == 16 && seed.expose().chars().all(is_upper_hex), "{}", seed.expose());
     assert_eq!(state.token("A").token_type, TokenType::Motp);
     assert_eq!(state.token("A").info.get("hashlib"), Some(&InfoValue::Text("sha1".into())));
 }

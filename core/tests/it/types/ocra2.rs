@@ -21,14 +21,14 @@ use crate::state::TestState;
 use crate::tokens::{check_request, enroll, run, transaction_request, with_token};
 
 const KEY: &[u8] = b"12345678901234567890";
-const HEX: &str = "3132333435363738393031323334353637383930";
+const SEED_HEX: &str = "3132333435363738393031323334353637383930";
 const QN08: &str = "OCRA-1:HOTP-SHA1-6:QN08";
 const COUNTER: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
-const TIME: &str = "OCRA-1:HOTP-SHA512-8:QA10-T1M";
+const TIME_SUITE: &str = "OCRA-1:HOTP-SHA512-8:QA10-T1M";
 
 fn ocra2(suite: &str) -> Init {
     let ocra = OcraParams { suite: Some(suite.to_owned()), ..OcraParams::default() };
-    Init { ocra, ..init_for("ocra2", HEX) }
+    Init { ocra, ..init_for("ocra2", SEED_HEX) }
 }
 
 fn state(suite: &str) -> TestState {
@@ -212,23 +212,23 @@ fn counter_advances_and_older_responses_are_rejected() {
 /// A challenge supplied by the client is accepted only if a counter or timestamp prevents replays.
 #[test]
 fn client_supplied_challenge_cannot_be_replayed() {
-    let direct = |state: &mut TestState, otp: &str| {
+    let log_in = |state: &mut TestState, otp: &str| {
         let options = options(&[("challenge", "12345678")]);
         run(state, &Check { options, ..check_request("alice", &format!("pin{otp}")) }).accepted
     };
     let mut counted = state(COUNTER);
     let right = answer_to(COUNTER, "12345678", 0);
-    assert!(direct(&mut counted, &right));
-    assert!(!direct(&mut counted, &right));
-    assert!(direct(&mut counted, &answer_to(COUNTER, "12345678", 1)));
-    assert!(!direct(&mut state(QN08), &answer_to(QN08, "12345678", 0)));
+    assert!(log_in(&mut counted, &right));
+    assert!(!log_in(&mut counted, &right));
+    assert!(log_in(&mut counted, &answer_to(COUNTER, "12345678", 1)));
+    assert!(!log_in(&mut state(QN08), &answer_to(QN08, "12345678", 0)));
 }
 
 #[test]
 fn time_step_must_be_within_the_window() {
-    let mut state = state(TIME);
+    let mut state = state(TIME_SUITE);
     let step = |state: &TestState, moved: i64| (state.now.seconds() / 60).saturating_add_signed(moved);
-    let otp_at = |step, question: &str| otp(TIME, Input { question, step, ..Input::default() });
+    let otp_at = |step, question: &str| otp(TIME_SUITE, Input { question, step, ..Input::default() });
     for (moved, accepted) in [(-4, false), (-3, true), (3, false), (2, true), (0, true)] {
         let token = trigger(&mut state, &[("data", "SIG1000000")]);
         let otp = otp_at(step(&state, moved), question(&token));
@@ -313,7 +313,7 @@ fn rollout(state: &mut TestState) -> BTreeMap<&'static str, String> {
     enroll_detail(state, &Init { ocra, seed, ..init_for("ocra2", "") })
 }
 
-fn activation(code: &str) -> Init {
+fn activation_init(code: &str) -> Init {
     let ocra = OcraParams {
         activation_code: Some(SecretText::from(code)),
         message: Some("TestTA".to_owned()),
@@ -353,7 +353,7 @@ fn rollout_completes_when_its_challenge_is_answered() {
     assert_eq!(state.token("A").info.get("rollout"), Some(&InfoValue::Text("1".into())));
     assert!(!format!("{:?}", state.token("A").info).contains(secret.as_str()), "sealed");
 
-    let active = enroll_detail(&mut state, &activation(CODE));
+    let active = enroll_detail(&mut state, &activation_init(CODE));
     assert!(state.token("A").active);
     let (nonce, transaction) = (&active["nonce"], &active["transactionid"]);
     let challenge = &active["challenge"];
@@ -372,13 +372,13 @@ fn rollout_completes_when_its_challenge_is_answered() {
     let info = &state.token("A").info;
     assert!(["rollout", "sharedSecret", "nonce"].iter().all(|key| !info.contains_key(*key)), "{info:?}");
     assert!(
-        state.run(&Init { serial: Some("A".to_owned()), ..activation(CODE) }).is_err(),
+        state.run(&Init { serial: Some("A".to_owned()), ..activation_init(CODE) }).is_err(),
         "the rollout is already complete"
     );
 }
 
 #[test]
-fn the_shared_secret_may_be_given() {
+fn caller_can_supply_the_shared_secret() {
     let begin = |given: Option<&str>, generate| {
         let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
         Init {
@@ -388,10 +388,10 @@ fn the_shared_secret_may_be_given() {
         }
     };
     let mut state = TestState::with_users();
-    assert_eq!(enroll_detail(&mut state, &begin(Some(HEX), false))["sharedsecret"], HEX);
-    let nonce = &enroll_detail(&mut state, &activation(CODE))["nonce"];
-    assert_eq!(app_key(HEX, nonce).len(), 32);
-    assert_eq!(enroll_err(&begin(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
+    assert_eq!(enroll_detail(&mut state, &begin(Some(SEED_HEX), false))["sharedsecret"], SEED_HEX);
+    let nonce = &enroll_detail(&mut state, &activation_init(CODE))["nonce"];
+    assert_eq!(app_key(SEED_HEX, nonce).len(), 32);
+    assert_eq!(enroll_err(&begin(Some(SEED_HEX), true)), Refusal::SeedGivenAndGenerated);
     assert!(matches!(enroll_err(&begin(None, false)), Refusal::InvalidParameter { .. }));
 }
 
@@ -399,7 +399,7 @@ fn the_shared_secret_may_be_given() {
 fn activation_is_reset_after_too_many_wrong_answers() {
     let mut state = TestState::with_users();
     let secret = rollout(&mut state)["sharedsecret"].clone();
-    let first = enroll_detail(&mut state, &activation(CODE));
+    let first = enroll_detail(&mut state, &activation_init(CODE));
     for _ in 0..3 {
         assert!(!answer(&mut state, &first["transactionid"], "000000"));
     }
@@ -410,15 +410,15 @@ fn activation_is_reset_after_too_many_wrong_answers() {
         code(&suite, &app_key(&secret, &active["nonce"]), &input).unwrap().as_str().to_owned()
     };
     assert!(!answer(&mut state, &first["transactionid"], &otp(&first)), "the token must be activated again");
-    let second = enroll_detail(&mut state, &activation(CODE));
+    let second = enroll_detail(&mut state, &activation_init(CODE));
     assert!(answer(&mut state, &second["transactionid"], &otp(&second)));
 }
 
 #[test]
 fn activation_needs_a_pending_rollout_and_a_valid_code() {
     let mut state = TestState::with_users();
-    let by_serial = Init { serial: Some("A".to_owned()), ..activation(CODE) };
-    assert!(state.run(&activation(CODE)).is_err(), "alice has none");
+    let by_serial = Init { serial: Some("A".to_owned()), ..activation_init(CODE) };
+    assert!(state.run(&activation_init(CODE)).is_err(), "alice has none");
     assert!(state.run(&by_serial).is_err(), "no such token");
     rollout(&mut state);
     let before = state.token("A");
@@ -435,14 +435,14 @@ fn suites_seeds_and_digits_are_checked() {
     for suite in ["OCRA-1:HOTP-MD5-6:QN08", "nonsense"] {
         assert!(matches!(enroll_err(&ocra2(suite)), Refusal::InvalidParameter { .. }), "{suite}");
     }
-    let with = |given: Option<&str>, generate| Init {
-        seed: SeedSource { provided: given.map(SecretText::from), generate },
+    let with_seed = |hex: Option<&str>, generate| Init {
+        seed: SeedSource { provided: hex.map(SecretText::from), generate },
         ..ocra2(QN08)
     };
-    assert_eq!(enroll_err(&with(None, false)), Refusal::MissingParameter("otpkey"));
-    assert_eq!(enroll_err(&with(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
-    assert!(matches!(enroll_err(&with(Some("313"), false)), Refusal::InvalidSeed(_)));
-    let mut state = with_token(&Init { ocra: OcraParams::default(), ..init_for("ocra2", HEX) });
+    assert_eq!(enroll_err(&with_seed(None, false)), Refusal::MissingParameter("otpkey"));
+    assert_eq!(enroll_err(&with_seed(Some(SEED_HEX), true)), Refusal::SeedGivenAndGenerated);
+    assert!(matches!(enroll_err(&with_seed(Some("313"), false)), Refusal::InvalidSeed(_)));
+    let mut state = with_token(&Init { ocra: OcraParams::default(), ..init_for("ocra2", SEED_HEX) });
     let suite = state.token("A").info.get("ocrasuite").cloned();
     assert_eq!(suite, Some(InfoValue::Text("OCRA-1:HOTP-SHA256-8:C-QN08".into())));
     enroll(&mut state, &ocra2(QN08));

@@ -17,10 +17,10 @@ use tessera_core::record::{Key, Record};
 use tessera_core::time::DateTime;
 use tessera_core::token::init::Init;
 
-use crate::phone::{PUBLIC, PushPhone, QrPhone, sign_text};
+use crate::phone::{PUBLIC_KEY, PushPhone, QrPhone, sign_text};
 use crate::state::TestState;
 use crate::tokens::{
-    add_policy, add_provider, answer_request, check_request, pairing_url_of, run, seedless, some,
+    add_policy, add_provider, answer_request, check_request, pairing_url_of, run, seedless_init, some,
     status_request,
 };
 
@@ -54,7 +54,7 @@ fn iso_time(state: &TestState) -> String {
 /// Enrolls token P1 and returns its pairing URL.
 #[track_caller]
 fn pairing_url(state: &mut TestState, token_type: &str) -> String {
-    pairing_url_of(state, &seedless(token_type, "P1", "pin", "alice"))
+    pairing_url_of(state, &seedless_init(token_type, "P1", "pin", "alice"))
 }
 
 #[track_caller]
@@ -150,7 +150,7 @@ fn the_expected_code_is_not_in_the_challenge() {
 #[test]
 fn a_phone_can_be_replaced() {
     let (mut state, _old) = with_qr_phone();
-    let again = state.run(&seedless("qr", "P1", "pin", "alice")).unwrap_err();
+    let again = state.run(&seedless_init("qr", "P1", "pin", "alice")).unwrap_err();
     assert!(again.to_string().contains("unpair it first"), "{again}");
     state.run(&Unpair { selection: Selection::serial("P1") }).unwrap();
     assert!(!run(&mut state, &check_request("alice", "pin")).accepted);
@@ -163,7 +163,7 @@ fn a_phone_can_be_replaced() {
 #[test]
 fn callback_urls_come_from_policies() {
     let refused = |state: &mut TestState, token_type: &str| {
-        state.run(&seedless(token_type, "P1", "pin", "alice")).unwrap_err().to_string()
+        state.run(&seedless_init(token_type, "P1", "pin", "alice")).unwrap_err().to_string()
     };
     let mut state = TestState::with_users();
     state.set_level(GUARDS_LEVEL);
@@ -237,7 +237,7 @@ fn offline_data_needs_a_policy_and_a_client_request() {
 #[test]
 fn forward_token_returns_its_targets_offline_data() {
     let (mut state, phone) = with_qr_phone();
-    let forward = Init { forward_serial: some("P1"), ..seedless("forward", "F1", "bob-pin", "bob") };
+    let forward = Init { forward_serial: some("P1"), ..seedless_init("forward", "F1", "bob-pin", "bob") };
     state.run(&forward).unwrap();
     let log_in = |state: &mut TestState, allowed: &str| {
         login_policy(state, "o", &format!("support_offline={allowed}"));
@@ -321,8 +321,8 @@ fn declined_push_rejects_the_login_without_a_failure() {
 fn only_idempotent_retries_share_a_push() {
     let (mut state, phone) = with_push_phone();
     let before = state.messages.len();
-    let keyed = Check { idempotency_key: Some("key".to_owned()), ..check_request("alice", "pin") };
-    let (first, again) = (run(&mut state, &keyed), run(&mut state, &keyed));
+    let with_key = Check { idempotency_key: Some("key".to_owned()), ..check_request("alice", "pin") };
+    let (first, again) = (run(&mut state, &with_key), run(&mut state, &with_key));
     assert_eq!((&first, state.messages.len()), (&again, before + 1));
     let transaction = first.challenges()[0].transaction_id.to_string();
     assert!(decide(&mut state, &phone, &transaction, true));
@@ -354,7 +354,7 @@ fn with_privacyidea_phone(mode: &str) -> TestState {
     let phone = |credential: &str| EnrollPhone {
         serial: "P1".to_owned(),
         credential: credential.into(),
-        public_key: PUBLIC.to_owned(),
+        public_key: PUBLIC_KEY.to_owned(),
     };
     assert!(state.run(&phone("00")).is_err());
     assert!(state.run(&phone(credential)).unwrap().starts_with("MIIB"));
@@ -383,7 +383,7 @@ fn approve(state: &mut TestState, nonce: &str, answer: Option<&str>) -> PushResp
 }
 
 #[test]
-fn the_right_button_confirms_a_login() {
+fn correct_button_confirms_the_login() {
     let mut state = with_privacyidea_phone("presence");
     let (transaction, message) = trigger(&mut state, &[]);
     let right = message.strip_prefix("Please confirm on your phone: press ").unwrap().to_owned();

@@ -5,7 +5,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::{assert_locks, init_for, login};
 use crate::state::TestState;
-use crate::tokens::{SEED, check_request, enroll, init, pin_policy, run, with_token};
+use crate::tokens::{SEED, check_request, enroll, init, run, set_pin_policy, with_token};
 
 fn spass() -> Init {
     Init { seed: SeedSource::default(), ..init_for("spass", "") }
@@ -45,10 +45,10 @@ fn single_use_spass_works_once() {
 #[test]
 fn pin_is_checked_in_every_mode() {
     let mut state = with_token(&spass());
-    pin_policy(&mut state, "otppin=ignore_pin");
+    set_pin_policy(&mut state, "otppin=ignore_pin");
     login(&mut state, "anything", false);
     login(&mut state, "pin", true);
-    pin_policy(&mut state, "otppin=password, challenge_response=*");
+    set_pin_policy(&mut state, "otppin=password, challenge_response=*");
     login(&mut state, "pin", false);
     login(&mut state, "alice-password", true);
 }

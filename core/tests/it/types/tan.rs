@@ -4,11 +4,11 @@ use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::token::init::EnrollmentDetail;
 
 use crate::state::TestState;
-use crate::tokens::{check, check_request, run, seedless};
+use crate::tokens::{check, check_request, run, seedless_init};
 
 #[track_caller]
 fn codes(state: &mut TestState) -> Vec<String> {
-    match state.run(&seedless("tan", "N1", "pin", "alice")).unwrap().detail.as_slice() {
+    match state.run(&seedless_init("tan", "N1", "pin", "alice")).unwrap().detail.as_slice() {
         [("codes", EnrollmentDetail::Json(text))] => serde_json::from_str(text).unwrap(),
         other => panic!("{other:?}"),
     }

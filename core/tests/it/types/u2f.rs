@@ -9,14 +9,14 @@ use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use crate::state::TestState;
-use crate::tokens::{add_policy, answer_request, check_request, run, seedless, some};
+use crate::tokens::{add_policy, answer_request, check_request, run, seedless_init, some};
 use crate::u2f_key::U2fKey;
 
 const APP_ID: &str = "https://portal.example.org";
 
 fn step(phase: &str, answer: Option<&str>) -> Init {
     let seed = SeedSource { provided: answer.map(Into::into), ..SeedSource::default() };
-    Init { phase: some(phase), seed, ..seedless("u2f", "U1", "pin", "alice") }
+    Init { phase: some(phase), seed, ..seedless_init("u2f", "U1", "pin", "alice") }
 }
 
 /// Runs the first registration step and returns the registration request.
@@ -93,9 +93,9 @@ fn invalid_registrations_are_rejected() {
     assert!(refused(&mut state, &other_pin).contains("does not match the PIN"));
     let late = step("registration2", Some(r#"{"errorCode": 5}"#));
     assert!(refused(&mut state, &late).contains("timeout waiting for the user"));
-    let mut elsewhere = options.clone();
-    elsewhere["appId"] = "https://portal.example.com".into();
-    let forged = step("registration2", Some(&key.register(&elsewhere)));
+    let mut other_site = options.clone();
+    other_site["appId"] = "https://portal.example.com".into();
+    let forged = step("registration2", Some(&key.register(&other_site)));
     assert!(refused(&mut state, &forged).contains("invalid signature"));
     key.origin = "https://example.net".to_owned();
     let foreign = step("registration2", Some(&key.register(&options)));
@@ -115,7 +115,7 @@ fn facets_policy_controls_allowed_origins() {
 }
 
 #[test]
-fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
+fn clone_detection_tolerates_reordered_responses() {
     let (mut state, mut key) = with_registered_key();
     // With two browser tabs open, the second response may arrive first.
     let (first, second) = (trigger(&mut state), trigger(&mut state));

@@ -25,10 +25,10 @@ use crate::tokens::{
 };
 
 const ACCEPTED: &str = r#"{"result": {"status": true, "value": true}, "detail": {"x": 1}}"#;
-const REFUSED: &str = r#"{"result": {"status": true, "value": false}}"#;
-const WITH_LENGTHS: &str = r#"{"result": {"status": true, "value": true},
+const REJECT_BODY: &str = r#"{"result": {"status": true, "value": false}}"#;
+const LENGTHS_BODY: &str = r#"{"result": {"status": true, "value": true},
     "detail": {"auth_info": [["pin_length", 6], ["otp_length", 6]]}}"#;
-const CHALLENGED: &str = r#"{"result": {"status": true, "value": false},
+const CHALLENGE_BODY: &str = r#"{"result": {"status": true, "value": false},
     "detail": {"transactionid": "77", "message": "sms submitted"}}"#;
 
 /// Builds an enrollment request for alice's token `A`, which delegates to token `OATH1` on a remote server.
@@ -76,7 +76,7 @@ fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
     let mut state = TestState::with_users();
     assert_eq!(enroll(&mut state, &remote(None)).seed_text, None);
     mock_reply(&mut state, serial_query("123456"), ACCEPTED);
-    mock_reply(&mut state, serial_query("654321"), REFUSED);
+    mock_reply(&mut state, serial_query("654321"), REJECT_BODY);
     mock_reply(&mut state, serial_query("000000"), "<html>");
     login(&mut state, "pin123456", true);
     for wrong in ["pin654321", "pin000000"] {
@@ -93,8 +93,8 @@ fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
 #[test]
 fn pin_and_otp_are_sent_if_the_pin_is_checked_upstream() {
     let mut state = with_token(&remote(Some(false)));
-    mock_reply(&mut state, pin_query("theirs123456"), WITH_LENGTHS);
-    mock_reply(&mut state, pin_query("pin123456"), REFUSED);
+    mock_reply(&mut state, pin_query("theirs123456"), LENGTHS_BODY);
+    mock_reply(&mut state, pin_query("pin123456"), REJECT_BODY);
     login(&mut state, "theirs123456", true);
     let verdict = state.run(&Check { auth_info: true, ..check_request("alice", "theirs123456") }).unwrap();
     let lengths = vec![("pin_length".to_owned(), 6), ("otp_length".to_owned(), 6)];
@@ -143,7 +143,7 @@ fn upstream_user_is_the_configured_or_submitted_name() {
 #[test]
 fn upstream_challenges_are_relayed() {
     let mut state = with_token(&remote(Some(false)));
-    mock_reply(&mut state, pin_query("theirs"), CHALLENGED);
+    mock_reply(&mut state, pin_query("theirs"), CHALLENGE_BODY);
     login(&mut state, "theirs", false);
     assert_eq!(state.usage("A").fail_count, 1, "without the policy it is a wrong OTP");
     set_challenge_response(&mut state);
@@ -153,7 +153,7 @@ fn upstream_challenges_are_relayed() {
     let answer = |pass: &str| answer_request("alice", pass, issued.transaction_id.as_str());
     let parameters = [("serial", "OATH1"), ("state", "77"), ("auth_info", "true")];
     let upstream_query = |pass: &str| http("/validate/check_s", "", pass, &parameters);
-    mock_reply(&mut state, upstream_query("111111"), REFUSED);
+    mock_reply(&mut state, upstream_query("111111"), REJECT_BODY);
     mock_reply(&mut state, upstream_query("222222"), ACCEPTED);
     assert!(!state.run(&answer("111111")).unwrap().accepted);
     assert!(state.run(&answer("222222")).unwrap().accepted);
@@ -353,7 +353,7 @@ fn guesses_still_count_during_an_outage() {
 }
 
 /// Returns the result of alice's login while one query is outstanding, or `None` if the login has to wait for it.
-fn result_while_pending(state: &TestState, pass: &str, late: &Question) -> Option<bool> {
+fn result_while_pending(state: &TestState, pass: &str, slow_query: &Question) -> Option<bool> {
     let configuration = Arc::new(Configuration::load(state));
     let alice = state.directory.iter().find(|user| user.entry.login == "alice").unwrap();
     let mut answers: Vec<(Question, Answer)> = Vec::new();
@@ -362,9 +362,9 @@ fn result_while_pending(state: &TestState, pass: &str, late: &Question) -> Optio
         let facts = Facts { now: *now, entropy: &[7; 32], keyring, caller, answers: &answers };
         match decide(state, configuration.clone(), facts, &check_request("alice", pass)) {
             Step::Done(decision) => return Some(decision.reply.unwrap().accepted),
-            Step::Ask(questions) if questions == [late.clone()] => return None,
+            Step::Ask(questions) if questions == [slow_query.clone()] => return None,
             Step::Ask(questions) => {
-                for question in questions.into_iter().filter(|question| question != late) {
+                for question in questions.into_iter().filter(|question| question != slow_query) {
                     let prepared = state.answers.iter().find(|(prepared, _)| *prepared == question);
                     let answer = prepared
                         .map_or(Answer::User(Some(alice.entry.clone())), |(_, answer)| answer.clone());
@@ -381,7 +381,7 @@ fn one_accepting_server_is_enough() {
     let mut state = with_token(&remote(None));
     enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
     mock_reply(&mut state, serial_query("123456"), ACCEPTED);
-    mock_reply(&mut state, serial_query("654321"), REFUSED);
+    mock_reply(&mut state, serial_query("654321"), REJECT_BODY);
     assert_eq!(result_while_pending(&state, "pin123456", &packet("123456", None)), Some(true));
     assert_eq!(result_while_pending(&state, "pin654321", &packet("654321", None)), None);
     // The order does not matter.

@@ -46,7 +46,7 @@ fn state(status: &str, signature: &str) -> TestState {
 
 #[test]
 fn signed_ok_is_accepted() {
-    let mut state = state("OK", OK);
+    let mut state = state("OK", OK_MAC);
     login(&mut state, &format!("pin{OTP}"), true);
     assert_eq!(state.questions.iter().filter(|recorded| **recorded == question(OTP)).count(), 1);
 }
@@ -56,11 +56,11 @@ fn signed_ok_is_accepted() {
 fn only_a_signed_rejection_counts_as_a_failure() {
     for (status, signature, failures) in [
         ("BAD_OTP", "iJyGYI5YLUnEXRqqrZghnug6q4I=", 1),
-        ("REPLAYED_OTP", REPLAYED, 1),
+        ("REPLAYED_OTP", REPLAYED_MAC, 1),
         ("BACKEND_ERROR", "KibbHSEtPP2AGHHo/eC6hU8B+e0=", 0),
         ("REPLAYED_REQUEST", "SrbVzm7lLALCxIN5yROuTRRFhiw=", 0),
         ("NO_SUCH_CLIENT", "", 0),
-        ("OK", REPLAYED, 0),
+        ("OK", REPLAYED_MAC, 0),
         ("BAD_OTP", "", 0),
     ] {
         let mut state = state(status, signature);
@@ -72,13 +72,13 @@ fn only_a_signed_rejection_counts_as_a_failure() {
 /// With Caps Lock on, a Yubikey types its OTP in uppercase.
 #[test]
 fn otp_is_case_insensitive() {
-    let mut state = state("OK", OK);
+    let mut state = state("OK", OK_MAC);
     login(&mut state, &format!("pin{}", OTP.to_uppercase()), true);
 }
 
 #[test]
 fn server_is_queried_only_if_pin_and_public_id_match() {
-    let mut state = state("OK", OK);
+    let mut state = state("OK", OK_MAC);
     for wrong in [format!("nip{OTP}"), format!("pin{}", OTP.replace("vvin", "vvit")), "pin".to_owned()] {
         login(&mut state, &wrong, false);
     }
@@ -113,7 +113,7 @@ fn outage_does_not_count_against_a_token_with_another_pin() {
 /// A missing server or configuration is not the user's fault, so it does not count as a failed attempt.
 #[test]
 fn token_is_skipped_without_a_server_or_configuration() {
-    let mut state = state("OK", OK);
+    let mut state = state("OK", OK_MAC);
     state.answers.clear();
     login(&mut state, &format!("pin{OTP}"), false);
     assert!(state.last_audit().info.contains("no Yubico validation server"), "{}", state.last_audit().info);
@@ -135,5 +135,5 @@ fn public_id_is_required() {
     }
 }
 
-const OK: &str = "VHkQet05qvUjKZQBgwUZu0IyK2k=";
-const REPLAYED: &str = "fKbEyGzWyBkS7fWEABdrcCZLFRo=";
+const OK_MAC: &str = "VHkQet05qvUjKZQBgwUZu0IyK2k=";
+const REPLAYED_MAC: &str = "fKbEyGzWyBkS7fWEABdrcCZLFRo=";

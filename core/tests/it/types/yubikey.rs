@@ -130,14 +130,14 @@ fn resync_needs_consecutive_otps_not_below_the_counter() {
 }
 
 #[test]
-fn key_and_identity_are_checked() {
+fn key_and_public_id_are_validated() {
     let seed = |given: Option<&str>, generate| SeedSource { provided: given.map(SecretText::from), generate };
-    let with = |seed| Init { seed, ..init_for("yubikey", KEY) };
-    assert_eq!(enroll_err(&with(seed(None, false))), Refusal::MissingParameter("otpkey"));
-    assert_eq!(enroll_err(&with(seed(Some(KEY), true))), Refusal::SeedGivenAndGenerated);
+    let with_seed = |seed| Init { seed, ..init_for("yubikey", KEY) };
+    assert_eq!(enroll_err(&with_seed(seed(None, false))), Refusal::MissingParameter("otpkey"));
+    assert_eq!(enroll_err(&with_seed(seed(Some(KEY), true))), Refusal::SeedGivenAndGenerated);
     for key in ["00", &KEY[1..], &format!("{KEY}00")] {
         assert!(
-            matches!(enroll_err(&with(seed(Some(key), false))), Refusal::InvalidParameter { .. }),
+            matches!(enroll_err(&with_seed(seed(Some(key), false))), Refusal::InvalidParameter { .. }),
             "{key}"
         );
     }
@@ -151,11 +151,11 @@ fn key_and_identity_are_checked() {
         assert!(matches!(enroll_err(&request), Refusal::InvalidParameter { .. }), "{chars}");
     }
     let mut state = TestState::with_users();
-    let enrolled = enroll(&mut state, &with(seed(None, true)));
+    let enrolled = enroll(&mut state, &with_seed(seed(None, true)));
     assert_eq!(enrolled.seed_text.unwrap().expose().len(), 32);
-    let shorter =
+    let short_id =
         Init { public_uid: Some("CCCCCC".to_owned()), otplen: Some(64), ..init_for("yubikey", KEY) };
-    enroll(&mut state, &shorter);
+    enroll(&mut state, &short_id);
     assert_eq!(state.token("A").digits, 38, "the public id determines the length");
 }
 

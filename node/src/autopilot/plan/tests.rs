@@ -107,14 +107,14 @@ fn learner_is_promoted_only_after_staying_healthy() {
     let case = |health: Health| case(&[1, 2, 3], &[4]).health(4, health);
     case(health(1, Some(0))).check(None);
     case(health(2, Some(0))).check(Some(Step::Promote(4)));
-    case(health(2, Some(PROMOTION_LAG))).check(None);
+    case(health(2, Some(MAX_PROMOTION_LAG))).check(None);
     case(health(2, None)).check(None);
     case(Health { healthy_for: None, unreachable_for: None, lag: Some(0) }).check(None);
     case(Health::default()).check(None);
     // Initial members only need to catch up with the log.
     let first = |health: Health| case(health).change(4, |member| member.first = true);
     first(health(0, Some(0))).check(Some(Step::Promote(4)));
-    first(health(0, Some(PROMOTION_LAG))).check(None);
+    first(health(0, Some(MAX_PROMOTION_LAG))).check(None);
 }
 
 #[test]
@@ -195,9 +195,9 @@ fn dead_voters_are_retired_only_if_safe() {
     // With two of five dead, removal keeps a quorum. With three dead, it does not.
     case(&[1, 2, 3, 4, 5], &[]).dead(4, 60).dead(5, 60).check(Some(Step::Retire(4)));
     case(&[1, 2, 3, 4, 5], &[]).dead(3, 60).dead(4, 60).dead(5, 60).check(None);
-    let never = AutopilotSettings { remove_dead_after: None, ..rules() };
+    let no_removal = AutopilotSettings { remove_dead_after: None, ..rules() };
     let dead = case(&[1, 2, 3, 4, 5], &[]).dead(5, 6000);
-    assert_eq!(next(&dead.record, &dead.view, &never), None);
+    assert_eq!(next(&dead.record, &dead.view, &no_removal), None);
 }
 
 #[test]
@@ -233,8 +233,11 @@ fn refusal_gives_reason_and_remedy() {
              2 needed, 1 available). Bring it back first, or replace it (`tessera cluster replace 3`)"
         )
     );
-    let five = text(&[1, 2, 3, 4, 5], &[1, 2, 3], 3);
-    assert!(five.as_deref().is_some_and(|text| text.contains("of which 4 and 5 do not respond")), "{five:?}");
+    let message = text(&[1, 2, 3, 4, 5], &[1, 2, 3], 3);
+    assert!(
+        message.as_deref().is_some_and(|text| text.contains("of which 4 and 5 do not respond")),
+        "{message:?}"
+    );
     assert!(text(&[1], &[1], 1).is_some_and(|text| text.contains("only voter")));
 }
 
@@ -244,13 +247,13 @@ fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
         case.view.preferred_leaders = preferred.iter().copied().collect();
         next(&case.record, &case.view, &rules())
     };
-    let three = || case(&[1, 2, 3], &[]);
+    let three_voters = || case(&[1, 2, 3], &[]);
     let restarted = Health { healthy_for: Some(SECOND), unreachable_for: None, lag: Some(0) };
-    assert_eq!(step(three(), &[3]), Some(Step::TransferLeadership(3)));
-    assert_eq!(step(three().dead(2, 1), &[2, 3]), Some(Step::TransferLeadership(3)));
-    assert_eq!(step(three(), &[]), None);
-    assert_eq!(step(three(), &[1, 3]), None);
-    assert_eq!(step(three().dead(3, 1), &[3]), None);
-    assert_eq!(step(three().health(3, restarted), &[3]), None);
+    assert_eq!(step(three_voters(), &[3]), Some(Step::TransferLeadership(3)));
+    assert_eq!(step(three_voters().dead(2, 1), &[2, 3]), Some(Step::TransferLeadership(3)));
+    assert_eq!(step(three_voters(), &[]), None);
+    assert_eq!(step(three_voters(), &[1, 3]), None);
+    assert_eq!(step(three_voters().dead(3, 1), &[3]), None);
+    assert_eq!(step(three_voters().health(3, restarted), &[3]), None);
     assert_eq!(step(case(&[1, 2, 3], &[4]), &[4]), Some(Step::Promote(4)));
 }

@@ -35,7 +35,7 @@ fn read(bytes: &[u8], secret: &BackupSecret) -> Result<Vec<u8>, String> {
 }
 
 fn encrypt(content: &[u8], secret: &BackupSecret) -> Vec<u8> {
-    let mut sealer = Sealer::begin(Vec::new(), secret).unwrap();
+    let mut sealer = Encryptor::begin(Vec::new(), secret).unwrap();
     sealer.write_all(content).unwrap();
     sealer.finish().unwrap()
 }
@@ -68,7 +68,7 @@ fn same_content_encrypts_differently() {
 
 #[test]
 fn a_passphrase_is_stretched_and_must_not_be_short() {
-    let error = Sealer::begin(Vec::new(), &passphrase("elf letters")).unwrap_err();
+    let error = Encryptor::begin(Vec::new(), &passphrase("elf letters")).unwrap_err();
     assert!(matches!(error, ContainerError::WeakPassphrase), "{error}");
     let file = encrypt(b"content", &passphrase("zwölf zeichen"));
     let costs: Vec<u32> =
@@ -98,14 +98,14 @@ fn each_failure_has_a_distinct_message() {
     assert_rejected(&file[..HEADER_AND_MAC_LEN + 48], &right, "the file is truncated");
     assert_rejected(&file[..HEADER_AND_MAC_LEN], &right, "the file is truncated");
     assert_rejected(&file[..HEADER_AND_MAC_LEN + 45], &right, "the end of the file is corrupt or truncated");
-    let flipped = |at: usize| {
+    let corrupt_at = |at: usize| {
         let mut bytes = file.clone();
         bytes[at] ^= 1;
         bytes
     };
-    assert_rejected(&flipped(HEADER_AND_MAC_LEN + 30), &right, "chunk 1 of the file is corrupt");
-    assert_rejected(&flipped(file.len() - 1), &right, "the end of the file is corrupt or truncated");
-    assert_rejected(&flipped(12), &right, "the file header is corrupt");
+    assert_rejected(&corrupt_at(HEADER_AND_MAC_LEN + 30), &right, "chunk 1 of the file is corrupt");
+    assert_rejected(&corrupt_at(file.len() - 1), &right, "the end of the file is corrupt or truncated");
+    assert_rejected(&corrupt_at(12), &right, "the file header is corrupt");
 }
 
 #[test]

@@ -35,12 +35,12 @@ pub(super) struct RunningNode {
 pub(super) struct Network {
     random: Mutex<u64>,
     nodes: Mutex<BTreeMap<NodeId, RunningNode>>,
-    cuts: Mutex<BTreeSet<(NodeId, NodeId)>>,
+    cut_links: Mutex<BTreeSet<(NodeId, NodeId)>>,
 }
 
 impl Network {
     pub(super) fn new(seed: u64) -> Self {
-        Self { random: Mutex::new(seed), nodes: Mutex::default(), cuts: Mutex::default() }
+        Self { random: Mutex::new(seed), nodes: Mutex::default(), cut_links: Mutex::default() }
     }
 
     /// Returns a random duration, using a linear congruential generator with Knuth's constants.
@@ -63,25 +63,25 @@ impl Network {
     }
 
     pub(super) fn cut(&self, from: NodeId, to: NodeId) {
-        locked(&self.cuts).insert((from, to));
+        locked(&self.cut_links).insert((from, to));
     }
 
     /// Cuts both directions between `group` and the rest of `all`.
     pub(super) fn partition(&self, group: &BTreeSet<NodeId>, all: &[NodeId]) {
         for other in all.iter().filter(|id| !group.contains(id)) {
-            locked(&self.cuts).extend(group.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
+            locked(&self.cut_links).extend(group.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
         }
     }
 
     pub(super) fn heal(&self) {
-        locked(&self.cuts).clear();
+        locked(&self.cut_links).clear();
     }
 
     /// Delivers one message and returns the receiving node.
     async fn deliver(&self, from: NodeId, to: NodeId) -> Result<RunningNode, Status> {
         sleep(self.random_delay(DELAY_MS)).await;
-        let is_open = !locked(&self.cuts).contains(&(from, to)) && self.running_node(from).is_some();
-        self.running_node(to).filter(|_| is_open).ok_or_else(|| Status::unavailable("message dropped"))
+        let link_is_up = !locked(&self.cut_links).contains(&(from, to)) && self.running_node(from).is_some();
+        self.running_node(to).filter(|_| link_is_up).ok_or_else(|| Status::unavailable("message dropped"))
     }
 }
 

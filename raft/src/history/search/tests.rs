@@ -63,7 +63,7 @@ fn like(column: Column, pattern: &str) -> Condition {
 }
 
 /// Returns the numbers of the matching audit rows, starting at `first`.
-fn expected(first: u64, predicate: impl Fn(u64, &AuditRowV1) -> bool) -> Vec<u64> {
+fn expected_rows(first: u64, predicate: impl Fn(u64, &AuditRowV1) -> bool) -> Vec<u64> {
     (first..=ROWS)
         .filter(|number| !number.is_multiple_of(50) && predicate(*number, &audit(*number)))
         .collect()
@@ -92,7 +92,7 @@ fn check(history: &History, first: u64) {
     ];
     for (conditions, any, predicate) in cases {
         let query = Query { conditions, any, ..Query::default() };
-        let numbers = expected(first, predicate);
+        let numbers = expected_rows(first, predicate);
         let total = u64::try_from(numbers.len()).unwrap();
         let found = history.reader().search(&query, ROWS).unwrap();
         assert_eq!(found, SearchResult { total, numbers: numbers.clone() }, "{:?}", query.conditions);
@@ -133,7 +133,7 @@ fn filter_combines_with_conditions() {
     ]);
     let conditions = vec![like(Column::User, "user1"), like(Column::User, "user3")];
     let query = Query { conditions, any: true, filter, ..Query::default() };
-    let numbers = expected(1, |_, row| &*row.user == "user1" && &*row.info != "info 3");
+    let numbers = expected_rows(1, |_, row| &*row.user == "user1" && &*row.info != "info 3");
     assert_eq!(history.reader().search(&query, ROWS).unwrap().numbers, numbers);
     let none = Query { filter: Filter::Any(Vec::new()), ..Query::default() };
     assert_eq!(history.reader().search(&none, ROWS).unwrap(), SearchResult::default());
@@ -143,7 +143,7 @@ fn filter_combines_with_conditions() {
 fn sorts_by_text_column() {
     let dir = tempfile::tempdir().unwrap();
     let history = populated_history(dir.path());
-    let mut all = expected(1, |_, _| true);
+    let mut all = expected_rows(1, |_, _| true);
     all.sort_by_key(|number| (audit(*number).user, *number));
     for (skip, take) in [(0, 10), (120, 7), (0, u64::MAX), (1000, 5)] {
         let query = Query { sort: Column::User, skip, take, ..Query::default() };

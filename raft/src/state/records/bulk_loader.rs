@@ -65,7 +65,7 @@ impl RecordLoader {
     pub(crate) fn add_index(&mut self, index: &IndexKey, revision: Revision) -> Result<(), CodecError> {
         self.sort_members();
         let (prefix, mut count) = (encode_index_key(index), 0_u64);
-        self.records.each_member(&prefix, |_| count += 1);
+        self.records.for_each_member(&prefix, |_| count += 1);
         if count > 0 {
             self.buffer.clear();
             codec::write_plain(&(revision, count, index), &mut self.buffer)?;

@@ -13,7 +13,7 @@ use super::show::{Cell, token_fields};
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Values")]
-struct Values {
+struct StatusResponse {
     values: Members<Status>,
 }
 
@@ -53,12 +53,13 @@ struct TokenInfo {
     info: Map<String, Value>,
 }
 
-pub(crate) const CHECK_STATUS: Doc = Doc::new("Lists token challenges.", &[value::<Values>()]).takes(&[
-    TRANSACTION,
-    SERIAL,
-    USER,
-    &[optional("open", Flag, "include closed challenges; has no effect with `user`")],
-]);
+pub(crate) const CHECK_STATUS: Doc =
+    Doc::new("Lists token challenges.", &[value::<StatusResponse>()]).takes(&[
+        TRANSACTION,
+        SERIAL,
+        USER,
+        &[optional("open", Flag, "include closed challenges; has no effect with `user`")],
+    ]);
 
 /// Error replies use `id` 0.
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
@@ -69,9 +70,9 @@ pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
         user: call.user(),
         include_closed: params.is_set("open"),
     };
-    let found = call.run(request).await.map_err(Failure::with_id_0)?;
+    let found = call.run(request).await.map_err(Failure::with_zero_id)?;
     let members = found.into_iter().map(|entry| (entry.token.serial.to_string(), status(entry)));
-    Ok(reply::value(Values { values: Members(members.collect()) }))
+    Ok(reply::value(StatusResponse { values: Members(members.collect()) }))
 }
 
 fn status(entry: TokenChallenges) -> Status {

@@ -103,7 +103,7 @@ pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
         otp: otp.clone(),
         window: call.params.owned("window"),
     };
-    let found = call.run(request).await.map_err(Failure::with_id_0)?;
+    let found = call.run(request).await.map_err(Failure::with_zero_id)?;
     let Some(OtpTimeStep { serial, counter, seconds, span }) = found else { return Ok(reply::value(false)) };
     let detail = TotpMatch {
         serial: serial.as_str(),

@@ -22,7 +22,7 @@ pub(crate) const GETSESSION: Doc = Doc::new(
 pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("admin/login");
     let credentials = basic_credentials(&call.headers).unwrap_or_default();
-    let admitted = match str::from_utf8(&credentials).ok().and_then(|text| text.split_once(':')) {
+    let admin = match str::from_utf8(&credentials).ok().and_then(|text| text.split_once(':')) {
         Some((login, password)) => sign_in(&call, login, password.into(), None).await?,
         None => Err(Rejection {
             message: "HTTP Basic authentication is required: linotpadm.py --authtype=Basic",
@@ -30,8 +30,8 @@ pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
         }),
     };
     let challenge = HeaderValue::from_static("Basic realm=\"LinOTP2 admin area\"");
-    Ok(match admitted {
-        Ok(admitted) => start_session(&call, &admitted, true),
+    Ok(match admin {
+        Ok(admin) => start_session(&call, &admin, true),
         Err(rejection) => login_rejected(rejection).header(WWW_AUTHENTICATE, challenge),
     })
 }

@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_without_seed_shows_its_serial_only() {
+    fn seedless_token_returns_only_its_serial() {
         let value = body(&EnrolledToken {
             serial: Serial::from("S"),
             seed_text: None,

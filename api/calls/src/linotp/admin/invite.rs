@@ -12,7 +12,7 @@ use tessera_core::decide::tokens::invite::Invite;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Invited")]
-struct Invited<'a> {
+struct InviteResponse<'a> {
     serial: &'a str,
     link: &'a str,
     expires: String,
@@ -20,7 +20,7 @@ struct Invited<'a> {
     sent_to: Option<&'a str>,
 }
 
-pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<Invited<'_>>()])
+pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<InviteResponse<'_>>()])
     .notes("Requires the `selfservice.url` setting and permission to enroll this token type. Revokes the user's previous link. Tessera extension.")
     .takes(&[
         USER,
@@ -38,7 +38,7 @@ pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
     };
     let invitation = call.run(request).await?;
     let (serial, link) = (invitation.serial.as_str(), invitation.link.expose());
-    Ok(reply::value(Invited {
+    Ok(reply::value(InviteResponse {
         serial,
         link,
         expires: timestamp(invitation.expires_at),

@@ -57,7 +57,7 @@ pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<b
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
     let pin = call.params.take_secret("pin");
     let request = Assign { serials: call.params.list("serial"), user: call.user(), pin };
-    let serials = call.run(request).await.map_err(Failure::with_id_0)?;
+    let serials = call.run(request).await.map_err(Failure::with_zero_id)?;
     Ok(reply::success(true, u64::from(serials), NO_DETAIL))
 }
 

@@ -152,8 +152,8 @@ fn read(
 ) -> Result<(ImportOptions, SecretText), ReadError> {
     let kind = params.non_empty("type").ok_or_else(|| ReadError::Json(empty_file_error()))?.to_owned();
     let format = Format::find(&kind).ok_or_else(|| {
-        let known = Format::ALL.map(Format::name).join(", ");
-        ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {known}"))
+        let formats = Format::ALL.map(Format::name).join(", ");
+        ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {formats}"))
     })?;
     let options = options(params, format)?;
     if content.is_empty() {

@@ -39,20 +39,17 @@ pub(crate) async fn sign_in(
     password: SecretText,
     second: Option<(SecretText, Option<String>)>,
 ) -> Result<Result<AuthenticatedAdmin, Rejection>, Failure> {
-    let admitted = match call.run(AdminLogin { login: login.to_owned(), password }).await {
-        Ok(Some(admitted)) => admitted,
+    let admin = match call.run(AdminLogin { login: login.to_owned(), password }).await {
+        Ok(Some(admin)) => admin,
         // Unknown users, ambiguous usernames and wrong passwords all get the same reply.
         Ok(None) | Err(Failure::Refused { .. }) => return Ok(Err(BAD_CREDENTIALS)),
         Err(other) => return Err(other),
     };
     let (otp, transaction) = second.unzip();
-    let request = SecondFactor {
-        administrator: admitted.administrator.clone(),
-        otp,
-        transaction: transaction.flatten(),
-    };
+    let request =
+        SecondFactor { administrator: admin.administrator.clone(), otp, transaction: transaction.flatten() };
     Ok(match call.run(request).await? {
-        SecondFactorResult::NotNeeded | SecondFactorResult::Accepted => Ok(admitted),
+        SecondFactorResult::NotNeeded | SecondFactorResult::Accepted => Ok(admin),
         SecondFactorResult::Rejected => Err(BAD_CREDENTIALS),
         SecondFactorResult::Needed { .. } => Err(NEEDS_OTP),
     })
@@ -76,12 +73,12 @@ pub(super) fn login_rejected(rejection: Rejection) -> Reply {
     reply::success(false, 1, Some(rejection)).status(StatusCode::UNAUTHORIZED).outcome(ReplyOutcome::Rejected)
 }
 
-pub(super) fn start_session(call: &Call, admitted: &AuthenticatedAdmin, is_legacy: bool) -> Reply {
+pub(super) fn start_session(call: &Call, admin: &AuthenticatedAdmin, is_legacy: bool) -> Reply {
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    match session::begin(&*state, &shared.node.keyring(), admitted, now, shared.settings.lifetime()) {
+    match session::begin(&*state, &shared.node.keyring(), admin, now, shared.settings.lifetime()) {
         Ok((issued, names)) => {
-            let detail = Message::new(format!("Login successful for {}", admitted.administrator.login));
+            let detail = Message::new(format!("Login successful for {}", admin.administrator.login));
             let reply = reply::success(true, 1, Some(detail));
             let reply =
                 if is_legacy { shared.settings.cookies().set_legacy(reply, &issued.id) } else { reply };

@@ -78,7 +78,7 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
     };
     let pins_set = [("set userpin", pins.user.is_some()), ("set sopin", pins.security_officer.is_some())];
     let request = SetPin { serial: call.params.owned("serial"), pins };
-    call.run(request).await.map_err(Failure::with_id_0)?;
+    call.run(request).await.map_err(Failure::with_zero_id)?;
     let set = pins_set.into_iter().filter(|(_, is_given)| *is_given).map(|(name, _)| (name.to_owned(), 1));
     Ok(reply::value(Members(set.collect())))
 }

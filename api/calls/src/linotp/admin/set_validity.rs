@@ -24,6 +24,6 @@ pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let serials = call.params.list("tokens");
     let parameters = param_map(&call.params);
-    call.run(SetValidity { serials: serials.clone(), parameters }).await.map_err(Failure::with_id_0)?;
+    call.run(SetValidity { serials: serials.clone(), parameters }).await.map_err(Failure::with_zero_id)?;
     Ok(reply::value(serials))
 }

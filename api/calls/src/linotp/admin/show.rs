@@ -154,15 +154,15 @@ fn user_fields(params: &Params) -> Vec<String> {
 fn json_reply(page: TokenPage<TokenRows>, structured: bool) -> Reply {
     let resultset =
         ResultSet { pages: page.pages, pagesize: page.page_size, tokens: page.tokens, page: page.page };
-    let is_long = page.rows.should_stream;
+    let should_stream = page.rows.should_stream;
     let data = page.rows.map_lazily(move |row| Members(json_fields(row, structured)));
-    reply::list(is_long, Listing { data, resultset })
+    reply::list(should_stream, Listing { data, resultset })
 }
 
 fn csv_reply(page: TokenPage<TokenRows>) -> Reply {
-    let is_long = page.rows.should_stream;
+    let should_stream = page.rows.should_stream;
     let rows = page.rows.map(|row| Ok::<_, io::Error>(text_fields(row?)));
-    token_table(is_long, rows)
+    token_table(should_stream, rows)
 }
 
 /// Builds a token's JSON fields. The lock expiry appears only for locked tokens, and never in CSV, where scripts rely

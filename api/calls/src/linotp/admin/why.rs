@@ -15,7 +15,7 @@ use tessera_node::audit::AuditLogRow;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Answer")]
-struct Answer {
+struct WhyResponse {
     /// `ready` if the user can log in, otherwise one of:
     ///
     /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
@@ -57,7 +57,7 @@ struct LastLogin {
     client: String,
 }
 
-pub(crate) const WHY: Doc = Doc::new("Explains why a user cannot log in.", &[value::<Answer>()])
+pub(crate) const WHY: Doc = Doc::new("Explains why a user cannot log in.", &[value::<WhyResponse>()])
     .notes("Tessera extension.")
     .takes(&[
         USER,
@@ -75,7 +75,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         Some(realm) if can_view_audit_log => last_login::find(&call, &login, realm).await?,
         Some(_) | None => None,
     };
-    Ok(reply::value(Answer {
+    Ok(reply::value(WhyResponse {
         reason: reason.name(),
         user: login,
         realm: realm.map(|realm| realm.to_string()),

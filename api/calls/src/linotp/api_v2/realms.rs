@@ -10,7 +10,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::userlist::UserList;
 
-use super::{ATTRIBUTE_FILTER_DOC, User, terms};
+use super::{ATTRIBUTE_FILTER_DOC, User, search_terms};
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -49,7 +49,7 @@ pub(crate) const USERS: Doc = Doc::new("Searches for users in a realm.", &[strea
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let page = Page::read_or_first_page(&call.params)?;
     let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };
-    let request = UserList { user, terms: terms(&call.params, &["page", "rp"]) };
+    let request = UserList { user, terms: search_terms(&call.params, &["page", "rp"]) };
     let (users, list) = call.run_list(request).await?;
     Ok(page.render(users, User::new, list.into_permits()))
 }

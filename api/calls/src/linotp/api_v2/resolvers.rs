@@ -12,7 +12,7 @@ use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::users::resolver_users::{ListResolvers, ResolverUser, ResolverUsers};
 use tessera_core::decision::Refusal;
 
-use super::{ATTRIBUTE_FILTER_DOC, PAGING, Paged, USER_FIELDS, User, paging, terms};
+use super::{ATTRIBUTE_FILTER_DOC, PAGING, Paged, USER_FIELDS, User, paging, search_terms};
 
 /// Parameters that are not search fields.
 const RESERVED_PARAMS: [&str; 4] = ["page", "pageSize", "sortBy", "sortOrder"];
@@ -80,7 +80,7 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     }
     let request = ResolverUsers {
         resolver: call.path_param("resolver").to_owned(),
-        terms: terms(params, &RESERVED_PARAMS),
+        terms: search_terms(params, &RESERVED_PARAMS),
     };
     let (mut users, list) = call.run_list(request).await.map_err(map_not_found)?;
     sort(&mut users, descending, |user| User::new(user).field(&sort_by).to_owned());

@@ -38,7 +38,7 @@ const SORT_FIELDS: [(&str, &str); 13] = [
 /// An empty object.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Nothing")]
-struct Nothing {}
+struct EmptyObject {}
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -234,7 +234,7 @@ pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let (show, page) = parse_request(&call)?;
     let found = list_tokens(&call, show).await?;
-    let is_long = found.rows.should_stream;
+    let should_stream = found.rows.should_stream;
     let list = Paged {
         page,
         page_size: found.page_size,
@@ -242,10 +242,10 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         total_records: found.tokens,
         page_records: found.rows.map_lazily(Token::new),
     };
-    Ok(reply::list(is_long, list))
+    Ok(reply::list(should_stream, list))
 }
 
-pub(crate) const GET: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<Nothing>()])
+pub(crate) const GET: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<EmptyObject>()])
     .notes("Returns an empty object if the token does not exist.")
     .takes(&[&[path_param("serial", "serial number")]]);
 
@@ -260,7 +260,7 @@ pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
     let mut rows = found.rows.into_iter();
     match (rows.next(), rows.next()) {
         (Some(row), None) => Ok(reply::value(Token::new(row))),
-        (None, _) => Ok(reply::value(Nothing {})),
+        (None, _) => Ok(reply::value(EmptyObject {})),
         (Some(_), Some(_)) => {
             let refusal = Refusal::Other(format!("more than one token matches {serial}"));
             Err(Failure::Refused { refusal, id: 1 })

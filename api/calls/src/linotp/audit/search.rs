@@ -137,8 +137,8 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
 pub(crate) fn parse_query(params: &Params) -> Result<(Query, u64), Refusal> {
     let number = |name| params.non_empty(name).and_then(|text| text.trim().parse().ok()).filter(|n| *n > 0);
     let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(DEFAULT_PAGE_SIZE));
-    let paged = params.has("page") || params.has("rp");
-    let (skip, take) = if paged { ((page - 1).saturating_mul(rows), rows) } else { (0, u64::MAX) };
+    let is_paged = params.has("page") || params.has("rp");
+    let (skip, take) = if is_paged { ((page - 1).saturating_mul(rows), rows) } else { (0, u64::MAX) };
     let sort = params.non_empty("sortname").map(|name| column("sortname", name));
     let sort = sort.transpose()?.unwrap_or(Column::Number);
     let query = Query {
@@ -150,7 +150,7 @@ pub(crate) fn parse_query(params: &Params) -> Result<(Query, u64), Refusal> {
         take,
         ..Query::default()
     };
-    Ok((query, if paged { page } else { 1 }))
+    Ok((query, if is_paged { page } else { 1 }))
 }
 
 fn conditions(params: &Params) -> Result<Vec<Condition>, Refusal> {

@@ -13,10 +13,10 @@ use tessera_core::secret::SecretText;
 use tessera_core::time::DateTime;
 use tessera_core::token::UpcomingOtps;
 
-use super::{map_failure, uncached};
+use super::{disable_caching, map_failure};
 
 pub(crate) const GETMULTIOTP: Doc =
-    Doc::new("Lists a token's upcoming OTPs.", &[value::<Listed<'_>>(), Content::Other("text/html")])
+    Doc::new("Lists a token's upcoming OTPs.", &[value::<OtpListResponse<'_>>(), Content::Other("text/html")])
         .notes(
             "Must be enabled in the node settings, the system configuration and a policy. The policy limits the count.",
         )
@@ -34,17 +34,17 @@ pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
     let request = GetOtps { serial: call.params.owned("serial"), count };
     let list = call.run(request).await.map_err(|failure| map_failure("getmultiotp", failure))?;
     if call.params.non_empty("view").is_some() {
-        return Ok(uncached(Reply::html(printable_page(&list))));
+        return Ok(disable_caching(Reply::html(printable_page(&list))));
     }
-    Ok(uncached(reply::success(render(&list), 0, NO_DETAIL)))
+    Ok(disable_caching(reply::success(render(&list), 0, NO_DETAIL)))
 }
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Listed")]
-struct Listed<'a> {
+struct OtpListResponse<'a> {
     #[serde(rename = "type")]
     token_type: &'a str,
-    otp: Members<MultiOtpResponse<'a>>,
+    otp: Members<OtpEntry<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     shift: Option<i64>,
     #[serde(rename = "timeStepping", skip_serializing_if = "Option::is_none")]
@@ -56,22 +56,19 @@ struct Listed<'a> {
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
 #[schemars(rename = "MultiOtpResponse")]
-enum MultiOtpResponse<'a> {
+enum OtpEntry<'a> {
     Value(&'a str),
     InStep { otpval: &'a str, time: String },
 }
 
-fn render(list: &OtpList) -> Listed<'_> {
+fn render(list: &OtpList) -> OtpListResponse<'_> {
     let (otps, steps) = match &list.values {
         UpcomingOtps::Counters(values) => {
             (values.iter().map(|(counter, otp)| (counter.to_string(), plain_otp(otp))).collect(), None)
         }
         UpcomingOtps::Steps { values, shift, length } => {
             let entries = values.iter().map(|(step, begins, otp)| {
-                (
-                    step.to_string(),
-                    MultiOtpResponse::InStep { otpval: otp.expose(), time: begins.format("%F %T") },
-                )
+                (step.to_string(), OtpEntry::InStep { otpval: otp.expose(), time: begins.format("%F %T") })
             });
             (entries.collect(), Some((*shift, *length)))
         }
@@ -79,7 +76,7 @@ fn render(list: &OtpList) -> Listed<'_> {
             (values.iter().map(|(date, otp)| (day(*date), plain_otp(otp))).collect(), None)
         }
     };
-    Listed {
+    OtpListResponse {
         token_type: list.token_type,
         otp: Members(otps),
         shift: steps.map(|(shift, _)| shift),
@@ -89,8 +86,8 @@ fn render(list: &OtpList) -> Listed<'_> {
     }
 }
 
-fn plain_otp(otp: &SecretText) -> MultiOtpResponse<'_> {
-    MultiOtpResponse::Value(otp.expose())
+fn plain_otp(otp: &SecretText) -> OtpEntry<'_> {
+    OtpEntry::Value(otp.expose())
 }
 
 /// Formats a date as `YY-MM-DD`.

@@ -9,10 +9,10 @@ use tessera_api_http::reply::{self, NO_DETAIL, Reply};
 use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtpReply};
 use tessera_core::decision::Refusal;
 
-use super::{map_failure, uncached};
+use super::{disable_caching, map_failure};
 
 pub(crate) const GETOTP: Doc =
-    Doc::new("Returns a token's current OTP.", &[value::<OtpResponse<'_>>(), value::<NotOne<'_>>()])
+    Doc::new("Returns a token's current OTP.", &[value::<OtpResponse<'_>>(), value::<NoUniqueToken<'_>>()])
         .notes("Must be enabled in the node settings, the system configuration and a policy.")
         .takes(&[SERIAL, USER]);
 
@@ -27,7 +27,7 @@ struct OtpResponse<'a> {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "NotOne")]
-struct NotOne<'a> {
+struct NoUniqueToken<'a> {
     result: bool,
     description: &'a str,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -46,12 +46,12 @@ pub(crate) async fn getotp(call: Call) -> Result<Reply, Failure> {
         GetOtpReply::NotUnique(serials) => {
             let description = if serials.is_empty() { "No token found" } else { "Multiple tokens found" };
             let serials = serials.iter().map(|serial| serial.as_str()).collect();
-            reply::success(NotOne { result: false, description, serials }, 0, NO_DETAIL)
+            reply::success(NoUniqueToken { result: false, description, serials }, 0, NO_DETAIL)
         }
         GetOtpReply::NotAllowed => {
             let text = "no gettoken policy allows you to retrieve this token's OTP";
             return Err(Failure::Refused { refusal: Refusal::Other(text.to_owned()), id: 1 });
         }
     };
-    Ok(uncached(reply))
+    Ok(disable_caching(reply))
 }

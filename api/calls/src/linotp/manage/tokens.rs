@@ -42,9 +42,9 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
         }
     }
     let found = list_tokens(&call, show).await?;
-    let is_long = found.rows.should_stream;
+    let should_stream = found.rows.should_stream;
     let rows = found.rows.map_lazily(|token| Row { id: token.serial.to_string(), cell: cells(token) });
-    Ok(reply::list(is_long, Table { page: found.page, total: found.tokens, rows }))
+    Ok(reply::list(should_stream, Table { page: found.page, total: found.tokens, rows }))
 }
 
 fn cells(token: TokenRow) -> Cells {

@@ -25,7 +25,7 @@ const DEFAULT_PAGE_SIZE: usize = 50;
 /// A report in the list. Fields for which Tessera has no data are empty.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Listed")]
-struct Listed {
+struct ReportEntry {
     timestamp: String,
     event: String,
     realm: String,
@@ -38,7 +38,7 @@ struct Listed {
     description: &'static str,
 }
 
-impl From<ReportRowV1> for Listed {
+impl From<ReportRowV1> for ReportEntry {
     fn from(row: ReportRowV1) -> Self {
         Self {
             timestamp: timestamp(row.at),
@@ -67,7 +67,7 @@ struct Paging {
 }
 
 pub(crate) const SHOW_DOC: Doc =
-    Doc::new("Lists the reports.", &[streamed::<Listed>(), Content::Other("text/csv")]).takes(&[&[
+    Doc::new("Lists the reports.", &[streamed::<ReportEntry>(), Content::Other("text/csv")]).takes(&[&[
         REALMS,
         optional("status", Text, "comma-separated states (default: all)"),
         optional("date", Text, "earliest report date, `YYYY-MM-DD`"),
@@ -105,7 +105,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let take = if page.is_some() { size } else { total };
     let numbers: Vec<u64> = numbers.into_iter().skip(first).take(take).collect();
     let count = numbers.len();
-    let rows = reports.rows(numbers).await?.map(|report| report.map(Listed::from));
+    let rows = reports.rows(numbers).await?.map(|report| report.map(ReportEntry::from));
     if csv {
         return Ok(csv_reply(count, rows));
     }
@@ -157,7 +157,7 @@ const COLUMNS: [&str; 9] =
     ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "session", "description"];
 
 /// Renders reports as CSV, with a comma after every field, including the last.
-fn csv_reply(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send + 'static) -> Reply {
+fn csv_reply(count: usize, rows: impl Iterator<Item = io::Result<ReportEntry>> + Send + 'static) -> Reply {
     let write = move |out: &mut dyn io::Write| {
         for (index, row) in rows.enumerate() {
             if index == 0 {
@@ -171,8 +171,8 @@ fn csv_reply(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send
         .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment; filename=linotp-reports.csv"))
 }
 
-fn csv_line(row: &Listed) -> String {
-    let Listed { timestamp, event, realm, parameter, value, count, detail, session, description } = row;
+fn csv_line(row: &ReportEntry) -> String {
+    let ReportEntry { timestamp, event, realm, parameter, value, count, detail, session, description } = row;
     let mut text = String::new();
     for field in [timestamp, event, realm, parameter, *value] {
         text += &format!("{},", quoted_cell(field));
@@ -200,7 +200,7 @@ mod tests {
             status: "total".into(),
             count: 3,
         };
-        let text = csv_reply(1, [Ok(Listed::from(row))].into_iter());
+        let text = csv_reply(1, [Ok(ReportEntry::from(row))].into_iter());
         let text = std::str::from_utf8(&text.body).unwrap();
         let (head, line) = text.split_once('\n').unwrap();
         assert!(head.starts_with("\"timestamp\",\"event\",") && head.ends_with("\"description\","));

@@ -15,7 +15,7 @@ use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, S
 use tessera_core::time_zone::WallTime;
 
 /// Replies with an object that maps each name to `true`.
-fn success_per_name_reply(names: impl IntoIterator<Item = String>) -> Reply {
+fn success_map_reply(names: impl IntoIterator<Item = String>) -> Reply {
     reply::value(Members(names.into_iter().map(|name| (name, true)).collect()))
 }
 
@@ -76,7 +76,7 @@ pub(crate) const SET_DEFAULT: Doc =
 
 pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
     let names = call.run(SetDefault { parameters: param_map(&call.params) }).await?;
-    Ok(success_per_name_reply(names.into_iter().map(|name| format!("set {name}"))))
+    Ok(success_map_reply(names.into_iter().map(|name| format!("set {name}"))))
 }
 
 pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
@@ -95,5 +95,5 @@ pub(crate) const DEL_CONFIG: Doc = Doc::new("Removes a configuration entry.", &[
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
     let key = call.run(DelConfig { key: call.params.owned("key") }).await?;
-    Ok(success_per_name_reply([format!("delConfig {key}")]))
+    Ok(success_map_reply([format!("delConfig {key}")]))
 }

@@ -71,7 +71,7 @@ struct Permission {
 /// Whether a policy applies to a request, and why.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Explained")]
-struct Explained<'a> {
+struct ExplanationEntry<'a> {
     policy: PolicyResponse<'a>,
     counts: bool,
     reason: String,
@@ -306,8 +306,8 @@ fn reason(verdict: &Applicability) -> String {
 }
 
 pub(crate) const EXPLAIN_POLICY: Doc =
-    Doc::new("Explains why each policy does or does not apply.", &[value::<Vec<Explained<'_>>>()]).takes(&[
-        &[
+    Doc::new("Explains why each policy does or does not apply.", &[value::<Vec<ExplanationEntry<'_>>>()])
+        .takes(&[&[
             required("scope", Text, "scope"),
             required("action", Text, "action"),
             optional("user", Text, "username"),
@@ -319,8 +319,7 @@ pub(crate) const EXPLAIN_POLICY: Doc =
                 "draft policies in `getPolicy` export format, evaluated without being stored; requires write \
                  permission",
             ),
-        ],
-    ]);
+        ]]);
 
 /// Tessera extension.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
@@ -335,9 +334,9 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
         draft: params.owned("draft"),
     };
     let explanations = call.run(request).await?;
-    let rows: Vec<Explained<'_>> = explanations
+    let rows: Vec<ExplanationEntry<'_>> = explanations
         .iter()
-        .map(|found| Explained {
+        .map(|found| ExplanationEntry {
             policy: PolicyResponse::from(found.policy.as_ref()),
             counts: found.applicability == Applicability::Applies,
             reason: reason(&found.applicability),
@@ -375,14 +374,14 @@ pub(crate) const GET_POLICY_DEF: Doc = Doc::new(
 pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
     let scope = call.params.owned("scope");
-    let single = scope.is_some();
+    let has_scope = scope.is_some();
     let scopes = call.run(GetPolicyDef { scope }).await?;
     let actions = |list: &[&'static Definition]| {
         Members(list.iter().map(|found| (found.name.to_owned(), definition(found))).collect())
     };
     let mut by_scope: Vec<(String, Members<Value>)> =
         scopes.iter().map(|(scope, list)| (scope.name().to_owned(), actions(list))).collect();
-    match (single, by_scope.pop()) {
+    match (has_scope, by_scope.pop()) {
         (true, Some((_, actions))) => Ok(reply::value(actions)),
         (_, last) => {
             by_scope.extend(last);
@@ -394,7 +393,7 @@ pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
 /// The names of the policies that an import would create, change or leave unchanged.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "WouldImport")]
-struct WouldImport {
+struct DryRunSummary {
     created: Vec<String>,
     changed: Vec<String>,
     unchanged: Vec<String>,
@@ -402,7 +401,7 @@ struct WouldImport {
 
 pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     "Imports a policy file.",
-    &[Content::Other("text/xml"), value::<bool>(), value::<WouldImport>()],
+    &[Content::Other("text/xml"), value::<bool>(), value::<DryRunSummary>()],
 )
 .takes(&[&[
     optional("file", File, "a policy file exported by `getPolicy`"),
@@ -422,7 +421,7 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
             call.run(ImportPolicy { file: Some(text), dry_run: true }).await?;
         let names = |all: Vec<PolicyName>| all.iter().map(ToString::to_string).collect();
         let (created, changed, unchanged) = (names(created), names(changed), names(unchanged));
-        return Ok(reply::value(WouldImport { created, changed, unchanged }));
+        return Ok(reply::value(DryRunSummary { created, changed, unchanged }));
     }
     let upload = call.params.file("file");
     let is_upload = upload.is_some();

@@ -64,22 +64,23 @@ pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Deleted")]
-struct Deleted {
+struct DelRealmResponse {
     #[serde(rename = "delRealm")]
-    del_realm: DeletedResult,
+    del_realm: DelRealmResult,
 }
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "DeletedResult")]
-struct DeletedResult {
+struct DelRealmResult {
     result: bool,
 }
 
-pub(crate) const DEL_REALM: Doc = Doc::new("Removes a realm.", &[value::<Deleted>()]).takes(&[&[NAME]]);
+pub(crate) const DEL_REALM: Doc =
+    Doc::new("Removes a realm.", &[value::<DelRealmResponse>()]).takes(&[&[NAME]]);
 
 pub(crate) async fn del_realm(call: Call) -> Result<Reply, Failure> {
     let result = call.run(DelRealm { realm: call.params.owned("realm") }).await?;
-    Ok(reply::value(Deleted { del_realm: DeletedResult { result } }))
+    Ok(reply::value(DelRealmResponse { del_realm: DelRealmResult { result } }))
 }
 
 pub(crate) const SET_DEFAULT_REALM: Doc = Doc::new("Sets or clears the default realm.", &[value::<bool>()])

@@ -49,7 +49,7 @@ struct ResolverResponse {
 /// The reply when no resolver has the requested name.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Unknown")]
-struct Unknown {
+struct MissingResolver {
     #[serde(rename = "type")]
     kind: Option<&'static str>,
     data: BTreeMap<String, String>,
@@ -110,7 +110,8 @@ fn listing(resolvers: Vec<ResolverView>) -> Reply {
 }
 
 pub(crate) const GET_RESOLVER: Doc =
-    Doc::new("Shows a resolver.", &[value::<ResolverResponse>(), value::<Unknown>()]).takes(&[&[RESOLVER]]);
+    Doc::new("Shows a resolver.", &[value::<ResolverResponse>(), value::<MissingResolver>()])
+        .takes(&[&[RESOLVER]]);
 
 pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
@@ -120,7 +121,7 @@ pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
         Some(view) => render(view),
         None => {
             let resolver = name.unwrap_or_default();
-            reply::value(Unknown { kind: None, data: BTreeMap::new(), resolver })
+            reply::value(MissingResolver { kind: None, data: BTreeMap::new(), resolver })
         }
     })
 }

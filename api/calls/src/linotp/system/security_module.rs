@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, OneOf, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
-use tessera_core::decide::cluster::security_module::{MODULE, SetupSecurityModule};
+use tessera_core::decide::cluster::security_module::{MODULE_NAME, SetupSecurityModule};
 
 #[derive(Serialize, JsonSchema)]
 struct SecurityModule {
@@ -28,14 +28,17 @@ pub(crate) const SETUP_SECURITY_MODULE: Doc = Doc::new(
     "Checks whether secrets can be decrypted.",
     &[value::<SecurityModule>()],
 )
-.takes(&[&[optional("hsm_id", OneOf(&[MODULE]), "the module to unlock")]]);
+.takes(&[&[optional("hsm_id", OneOf(&[MODULE_NAME]), "the module to unlock")]]);
 
 pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let module = call.params.owned("hsm_id");
-    let unlocks = module.is_some();
+    let is_unlock = module.is_some();
     let connected = call.run(SetupSecurityModule { module }).await?;
-    let state =
-        ModuleState { active_security_module: MODULE, connected, result: unlocks.then_some(connected) };
+    let state = ModuleState {
+        active_security_module: MODULE_NAME,
+        connected,
+        result: is_unlock.then_some(connected),
+    };
     Ok(reply::success(SecurityModule { state }, 1, NO_DETAIL))
 }

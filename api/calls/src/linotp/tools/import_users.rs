@@ -75,8 +75,8 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     drop(import_permit);
     let dry_run = call.params.is_set("dryrun");
     if is_plain {
-        let hashing = call.shared.node.hash_passwords(&resolver, users, dry_run).await;
-        users = hashing.map_err(|problem| Refusal::Other(problem.to_string()))?;
+        let hash_result = call.shared.node.hash_passwords(&resolver, users, dry_run).await;
+        users = hash_result.map_err(|problem| Refusal::Other(problem.to_string()))?;
     }
     let first = users.iter().take(if dry_run { PREVIEW_USERS } else { 0 }).map(preview).collect();
     let differences = call.run(ImportUsers { resolver, users: users.into(), dry_run }).await?;
@@ -116,8 +116,8 @@ fn file_format(params: &Params) -> Result<UserFileFormat, Refusal> {
         "csv" => {}
         _ => return Err(invalid("format", "expected csv or passwd")),
     }
-    let mut form = UserFileFormat::default();
-    if let UserFileFormat::Csv { delimiter, quote, skip_header, columns } = &mut form {
+    let mut format = UserFileFormat::default();
+    if let UserFileFormat::Csv { delimiter, quote, skip_header, columns } = &mut format {
         *delimiter = char_param(params, "delimiter")?;
         *quote = char_param(params, "quotechar")?.unwrap_or(*quote);
         *skip_header = params.is_set("skip_header");
@@ -125,7 +125,7 @@ fn file_format(params: &Params) -> Result<UserFileFormat, Refusal> {
             *columns = Some(parse_column_mapping(mapping)?);
         }
     }
-    Ok(form)
+    Ok(format)
 }
 
 fn char_param(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
@@ -139,12 +139,12 @@ fn char_param(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
 
 /// Accepts columns as numbers or as numeric strings, which LinOTP's web interface sends.
 fn parse_column_mapping(text: &str) -> Result<BTreeMap<String, usize>, Refusal> {
-    let wrong =
+    let bad_mapping =
         || invalid("column_mapping", "expected a JSON object such as {\"username\": 0, \"userid\": 1}");
-    let mapping: BTreeMap<String, Value> = serde_json::from_str(text).map_err(|_| wrong())?;
+    let mapping: BTreeMap<String, Value> = serde_json::from_str(text).map_err(|_| bad_mapping())?;
     let column = |value: &Value| match value.as_str() {
         Some(text) => text.trim().parse().ok(),
         None => value.as_u64().and_then(|column| usize::try_from(column).ok()),
     };
-    mapping.into_iter().map(|(field, value)| Ok((field, column(&value).ok_or_else(wrong)?))).collect()
+    mapping.into_iter().map(|(field, value)| Ok((field, column(&value).ok_or_else(bad_mapping)?))).collect()
 }

@@ -27,7 +27,7 @@ pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
 
 pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {
     let request = MigrateResolver { from: call.params.owned("from"), to: call.params.owned("to") };
-    let MigrationSummary { from, to, tokens, total: of } = call.run(request).await?;
-    let message = format!("{tokens} tokens of {of} migrated");
+    let MigrationSummary { from, to, tokens, total } = call.run(request).await?;
+    let message = format!("{tokens} tokens of {total} migrated");
     Ok(reply::value(MigrationResponse { src: from.into(), target: to.into(), value: true, message }))
 }

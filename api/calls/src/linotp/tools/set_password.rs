@@ -10,20 +10,22 @@ use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Text")]
-struct Text {
+struct ReplyDetail {
     detail: &'static str,
 }
 
-pub(crate) const SET_PASSWORD: Doc =
-    Doc::new("Changes your own password (local administrators only).", &[value_with_detail::<bool, Text>()])
-        .notes("This ends your sessions.")
-        .takes(&[&[
-            required("old_password", Secret, "current password"),
-            required("new_password", Secret, "new password, at least 8 characters"),
-        ]]);
+pub(crate) const SET_PASSWORD: Doc = Doc::new(
+    "Changes your own password (local administrators only).",
+    &[value_with_detail::<bool, ReplyDetail>()],
+)
+.notes("This ends your sessions.")
+.takes(&[&[
+    required("old_password", Secret, "current password"),
+    required("new_password", Secret, "new password, at least 8 characters"),
+]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
     let (old, new) = (call.params.take_secret("old_password"), call.params.take_secret("new_password"));
     call.run(ChangeOwnPassword { old, new }).await?;
-    Ok(reply::success(true, 1, Some(Text { detail: "password changed" })))
+    Ok(reply::success(true, 1, Some(ReplyDetail { detail: "password changed" })))
 }

@@ -93,13 +93,18 @@ async fn require_account(call: &Call, name: &str) -> Result<Box<Account>, Failur
 }
 
 fn user_attributes(user: &KnownUser) -> BTreeMap<&str, &str> {
-    let own = [
+    let base_fields = [
         ("realm", user.realm.as_str()),
         ("resolver", user.owner.resolver.as_str()),
         ("userid", user.owner.user_id.as_str()),
         ("username", user.login.as_str()),
     ];
-    user.entry.attributes.iter().map(|(name, text)| (name.as_str(), text.as_str())).chain(own).collect()
+    user.entry
+        .attributes
+        .iter()
+        .map(|(name, text)| (name.as_str(), text.as_str()))
+        .chain(base_fields)
+        .collect()
 }
 
 pub(crate) const USERINFO: Doc =

@@ -46,12 +46,12 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     if call.user_session().is_none() {
         return first_step(call, otp.unwrap_or_default()).await;
     }
-    let rejected = response::verdict(false, 0, None);
+    let rejection = response::verdict(false, 0, None);
     match next_step(&call, otp).await {
         Err(Failure::Refused { refusal: Refusal::NoSession, .. }) => {
-            Ok(call.with_linotp_cookie(rejected, LOGIN_COOKIE, None))
+            Ok(call.with_linotp_cookie(rejection, LOGIN_COOKIE, None))
         }
-        Err(Failure::Refused { .. }) => Ok(rejected),
+        Err(Failure::Refused { .. }) => Ok(rejection),
         done => done,
     }
 }
@@ -82,14 +82,14 @@ async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
 }
 
 async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failure> {
-    let prove = |step| {
+    let verify_factor = |step| {
         call.run_in_session(
             "login",
             VerifyFactor::new(VerifyPurpose::SignIn, step, call.params.owned("serial")),
         )
     };
     let (proven, detail) = match (otp, call.params.transaction()) {
-        (Some(otp), _) => (prove(VerifyStep::Answer(otp)).await?, None),
+        (Some(otp), _) => (verify_factor(VerifyStep::Answer(otp)).await?, None),
         (None, Some(id)) => {
             let poll = call
                 .run_in_session(
@@ -97,11 +97,14 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
                     PollChallenges { transaction: Some(id.to_owned()), offline: false, is_sign_in: true },
                 )
                 .await?;
-            let proven =
-                if poll.can_collect { prove(VerifyStep::Collect).await? } else { VerifyOutcome::default() };
+            let proven = if poll.can_collect {
+                verify_factor(VerifyStep::Collect).await?
+            } else {
+                VerifyOutcome::default()
+            };
             (proven, poll.challenges.first().map(response::challenge_state))
         }
-        (None, None) => (prove(VerifyStep::Challenge).await?, None),
+        (None, None) => (verify_factor(VerifyStep::Challenge).await?, None),
     };
     let detail =
         detail.or_else(|| proven.prompt.as_ref().map(|prompt| response::challenge_detail(prompt).into()));

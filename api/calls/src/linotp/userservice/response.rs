@@ -13,10 +13,10 @@ use tessera_core::time::UnixMillis;
 use crate::linotp::admin::show;
 use crate::linotp::validate::response;
 
-pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
-    let row = &own.row;
+pub(super) fn token(own_token: &OwnToken) -> Map<String, Value> {
+    let row = &own_token.row;
     let date = |at: Option<UnixMillis>| json!(at.map(timestamp).unwrap_or_default());
-    let enrollment = match (&own.pairing_state, own.token_type.name()) {
+    let enrollment = match (&own_token.pairing_state, own_token.token_type.name()) {
         (None, _) => json!({ "status": "completed" }),
         (Some(state), "fido2" | "u2f") => json!({ "status": state }),
         (Some(state), "ocra2") => json!({ "status": "not completed", "rollout": state }),
@@ -29,12 +29,12 @@ pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
         ("LinOtp.LastAuthMatch", date(row.last_match_at)),
         ("Enrollment", enrollment),
     ];
-    let listed = show::token_fields(row.clone()).into_iter().map(|(name, cell)| (name, json!(cell)));
-    listed.chain(overrides.map(|(name, value)| (name.to_owned(), value))).collect()
+    let base_fields = show::token_fields(row.clone()).into_iter().map(|(name, cell)| (name, json!(cell)));
+    base_fields.chain(overrides.map(|(name, value)| (name.to_owned(), value))).collect()
 }
 
 pub(super) fn challenge_detail(prompt: &FactorPrompt) -> Map<String, Value> {
-    let offline = prompt.types.iter().any(|known| *known != TokenType::Push).then_some("offline");
+    let offline = prompt.types.iter().any(|kind| *kind != TokenType::Push).then_some("offline");
     let online = prompt.types.iter().copied().any(responds_out_of_band).then_some("online");
     let mut detail = prompt.challenge.as_ref().map(response::challenge_fields).unwrap_or_default();
     detail.remove("transaction_id");

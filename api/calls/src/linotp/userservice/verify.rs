@@ -61,10 +61,9 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let poll =
         call.run_in_session("verify", PollChallenges { transaction, ..PollChallenges::default() }).await?;
     let [status] = poll.challenges.as_slice() else {
-        return Err(Refusal::Other(
-            "the transaction ID must match exactly one open challenge".to_owned(),
-        )
-        .into());
+        return Err(
+            Refusal::Other("the transaction ID must match exactly one open challenge".to_owned()).into()
+        );
     };
     if poll.can_collect {
         call.run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Collect, None))

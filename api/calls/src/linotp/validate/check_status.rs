@@ -94,6 +94,6 @@ pub(crate) fn render(found: &TransactionStatus) -> Reply {
             (challenge.transaction_id.as_str(), status)
         })
         .collect();
-    let own = fields([("transactions", json!(transactions))]);
-    reply::success(true, 0, Some(merge_fields(own, found.detail.as_ref())))
+    let base_fields = fields([("transactions", json!(transactions))]);
+    reply::success(true, 0, Some(merge_fields(base_fields, found.detail.as_ref())))
 }

@@ -19,7 +19,7 @@ use super::response::{QrOptions, login_failed, render};
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Value")]
-struct Value {
+struct CheckResult {
     value: bool,
     failcount: u32,
 }
@@ -27,7 +27,7 @@ struct Value {
 pub(crate) const CHECK_T: Doc = Doc::new(
     "Checks the response to a challenge.",
     &[
-        value_with_detail::<Value, Members<AnyJson>>(),
+        value_with_detail::<CheckResult, Members<AnyJson>>(),
         value_with_detail::<bool, Members<AnyJson>>(),
         Content::Other("text/html"),
         Content::Other("image/png"),
@@ -66,21 +66,23 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
             Ok(render(&verdict, qr.as_ref()))
         }
         Ok(TransactionVerdict::OtherType(policy_detail)) => {
-            let own = [("value", json!(false)), ("failcount", json!(0)), ("token_type", json!(""))];
-            Ok(rejection_reply(merge_fields(fields(own), policy_detail.as_ref())))
+            let base_fields = [("value", json!(false)), ("failcount", json!(0)), ("token_type", json!(""))];
+            Ok(rejection_reply(merge_fields(fields(base_fields), policy_detail.as_ref())))
         }
         Ok(TransactionVerdict::Checked { verdict, token: (serial, token_type), fail_count }) => {
             let (value, failcount) = (verdict.accepted, fail_count);
-            let own = [
+            let base_fields = [
                 ("value", json!(value)),
                 ("failcount", json!(failcount)),
                 ("token_type", json!(token_type)),
                 ("serial", json!(serial.as_str())),
             ];
             let extra_fields = verdict_fields(&verdict);
-            let detail =
-                merge_fields(fields(own).into_iter().chain(extra_fields).collect(), verdict.detail.as_ref());
-            let reply = reply::success(Value { value, failcount }, 1, Some(detail));
+            let detail = merge_fields(
+                fields(base_fields).into_iter().chain(extra_fields).collect(),
+                verdict.detail.as_ref(),
+            );
+            let reply = reply::success(CheckResult { value, failcount }, 1, Some(detail));
             Ok(reply.outcome(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
         }
         Err(Failure::Refused { .. }) => Ok(login_failed()),
@@ -97,5 +99,6 @@ fn unknown_transaction(transaction: &str, policy_detail: Option<&LoginDetail>) -
 }
 
 fn rejection_reply(detail: Members<Member>) -> Reply {
-    reply::success(Value { value: false, failcount: 0 }, 1, Some(detail)).outcome(ReplyOutcome::Rejected)
+    reply::success(CheckResult { value: false, failcount: 0 }, 1, Some(detail))
+        .outcome(ReplyOutcome::Rejected)
 }

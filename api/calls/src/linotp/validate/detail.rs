@@ -20,24 +20,24 @@ pub(super) enum Member {
 
 /// Returns the extra fields of a successful login: offline data and a warning for the user.
 pub(super) fn verdict_fields(verdict: &Verdict) -> Vec<(String, Value)> {
-    let mut own = Vec::new();
-    own.extend(verdict.offline.as_ref().map(|offline| {
+    let mut entries = Vec::new();
+    entries.extend(verdict.offline.as_ref().map(|offline| {
         let OfflineData { serial, token_type, info } = offline;
         let data = json!({ "serial": serial.as_str(), "type": token_type, "offline_info": info });
         ("offline".to_owned(), data)
     }));
-    own.extend(verdict.warning.as_ref().map(|warning| ("warning".to_owned(), json!(warning))));
-    own
+    entries.extend(verdict.warning.as_ref().map(|warning| ("warning".to_owned(), json!(warning))));
+    entries
 }
 
 /// Returns the `detail` fields, starting with the verdict's own. Returns `None` if there is nothing but `auth_info`.
 pub(super) fn from_verdict(verdict: &Verdict) -> Option<Members<Member>> {
-    let mut own = verdict_fields(verdict);
-    if verdict.detail.is_none() && own.is_empty() {
+    let mut entries = verdict_fields(verdict);
+    if verdict.detail.is_none() && entries.is_empty() {
         return None;
     }
-    own.extend(verdict.auth_info.as_ref().map(|info| ("auth_info".to_owned(), json!(info))));
-    Some(merge_fields(own, verdict.detail.as_ref()))
+    entries.extend(verdict.auth_info.as_ref().map(|info| ("auth_info".to_owned(), json!(info))));
+    Some(merge_fields(entries, verdict.detail.as_ref()))
 }
 
 /// LinOTP's order of user attributes. Any others follow.
@@ -61,7 +61,7 @@ pub(super) fn merge_fields(
     own: Vec<(String, Value)>,
     policy_detail: Option<&LoginDetail>,
 ) -> Members<Member> {
-    let added: Vec<(String, Member)> = match policy_detail {
+    let policy_fields: Vec<(String, Member)> = match policy_detail {
         None => Vec::new(),
         Some(failure @ LoginDetail::Failure(sentence)) => {
             let code = failure.failure_reason().map(|reason| ("reason", reason.code()));
@@ -84,13 +84,13 @@ pub(super) fn merge_fields(
         .map(|(name, value)| (name.to_owned(), value))
         .into(),
     };
-    let is_kept = |name: &String| added.iter().all(|(other, _)| other != name);
+    let is_kept = |name: &String| policy_fields.iter().all(|(other, _)| other != name);
     let mut members: Vec<(String, Member)> = own
         .into_iter()
         .filter(|(name, _)| is_kept(name))
         .map(|(name, value)| (name, Member::Json(value)))
         .collect();
-    members.extend(added);
+    members.extend(policy_fields);
     Members(members)
 }
 
@@ -105,11 +105,11 @@ mod tests {
     /// Both the policy and the endpoint supply a `user` field.
     #[test]
     fn policy_fields_override_endpoint_fields() {
-        let own = || fields([("user", json!("hans")), ("value", json!(true))]);
-        assert_eq!(json!(merge_fields(own(), None)), json!({"user": "hans", "value": true}));
+        let base_fields = || fields([("user", json!("hans")), ("value", json!(true))]);
+        assert_eq!(json!(merge_fields(base_fields(), None)), json!({"user": "hans", "value": true}));
         let detail = LoginDetail::Remote("{\"user\":{\"username\":\"hans\"}}".to_owned());
         assert_eq!(
-            json!(merge_fields(own(), Some(&detail))),
+            json!(merge_fields(base_fields(), Some(&detail))),
             json!({"value": true, "user": {"username": "hans"}})
         );
     }

@@ -16,7 +16,7 @@ const MEDIA_TYPE: &str = "application/fido.trusted-apps+json";
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "Trusted")]
-struct Trusted {
+struct TrustedFacetList {
     trusted_facets: [Facets; 1],
 }
 
@@ -35,7 +35,7 @@ struct Version {
 
 pub(crate) const FACETS: Doc = Doc::new(
     "Lists the trusted U2F facets of the default realm.",
-    &[bare_with_media_type::<Trusted>(MEDIA_TYPE)],
+    &[bare_with_media_type::<TrustedFacetList>(MEDIA_TYPE)],
 )
 .notes("Set by the `u2f_valid_facets` policy.");
 
@@ -43,19 +43,21 @@ pub(crate) async fn facets(call: Call) -> Result<Reply, Failure> {
     facets_reply(&call, None).await
 }
 
-pub(crate) const FACETS_OF_REALM: Doc =
-    Doc::new("Lists the trusted U2F facets of a realm.", &[bare_with_media_type::<Trusted>(MEDIA_TYPE)])
-        .takes(&[&[path_param("realm", "the realm")]])
-        .notes("Set by the `u2f_valid_facets` policy.");
+pub(crate) const REALM_FACETS: Doc = Doc::new(
+    "Lists the trusted U2F facets of a realm.",
+    &[bare_with_media_type::<TrustedFacetList>(MEDIA_TYPE)],
+)
+.takes(&[&[path_param("realm", "the realm")]])
+.notes("Set by the `u2f_valid_facets` policy.");
 
-pub(crate) async fn facets_of_realm(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn realm_facets(call: Call) -> Result<Reply, Failure> {
     facets_reply(&call, Some(call.path_param("realm").to_owned())).await
 }
 
 async fn facets_reply(call: &Call, realm: Option<String>) -> Result<Reply, Failure> {
     let ids = call.run(TrustedFacets { realm }).await?;
     let facets = Facets { version: Version { major: 1, minor: 0 }, ids };
-    let mut reply = Reply::bare_json(&Trusted { trusted_facets: [facets] });
+    let mut reply = Reply::bare_json(&TrustedFacetList { trusted_facets: [facets] });
     reply.headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
     Ok(reply)
 }

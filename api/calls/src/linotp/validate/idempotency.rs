@@ -23,10 +23,10 @@ pub(super) async fn run<R>(call: &Call, request: R, wrap: fn(Check) -> R) -> Res
 where
     R: Request<Reply = Verdict>,
 {
-    let checked = decide(call, request).await?;
-    let CheckOutcome::Verdict(verdict) = &checked else { return Ok(checked) };
+    let outcome = decide(call, request).await?;
+    let CheckOutcome::Verdict(verdict) = &outcome else { return Ok(outcome) };
     match push_wait::await_phone(call, verdict).await? {
-        PhoneConfirmation::NotRequired => Ok(checked),
+        PhoneConfirmation::NotRequired => Ok(outcome),
         PhoneConfirmation::Confirmed(check) => decide(call, wrap(*check)).await,
         PhoneConfirmation::Unconfirmed => Ok(CheckOutcome::Verdict(Box::default())),
     }

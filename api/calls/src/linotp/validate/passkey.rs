@@ -74,16 +74,16 @@ impl<'a> Detail<'a> {
 /// The list of related origins, which browsers fetch.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Related")]
-struct Related {
+struct OriginList {
     origins: Vec<String>,
 }
 
 pub(crate) const RELATED_ORIGINS: Doc =
-    Doc::new("Lists the other origins on which this site's passkeys may be used.", &[bare::<Related>()])
+    Doc::new("Lists the other origins on which this site's passkeys may be used.", &[bare::<OriginList>()])
         .notes("Set by the `fido2_origins` policy. Must be reachable on the relying party's domain.");
 
-pub(crate) async fn related(call: Call) -> Result<Reply, Failure> {
-    Ok(Reply::bare_json(&Related { origins: call.run(RelatedOrigins).await? }))
+pub(crate) async fn related_origins(call: Call) -> Result<Reply, Failure> {
+    Ok(Reply::bare_json(&OriginList { origins: call.run(RelatedOrigins).await? }))
 }
 
 /// The browser's assertion, sent instead of a user and password.
@@ -115,12 +115,12 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
     };
     match call.run(request).await {
         Ok(PasskeyVerdict { verdict, user: Some(user) }) => {
-            let own = [
+            let base_fields = [
                 ("username", json!(user.login)),
                 ("realm", json!(user.realm.as_str())),
                 ("serial", json!(user.serial.as_str())),
             ];
-            let detail = merge_fields(fields(own), verdict.detail.as_ref());
+            let detail = merge_fields(fields(base_fields), verdict.detail.as_ref());
             Ok(reply::success(true, 1, Some(detail)).outcome(ReplyOutcome::Ok))
         }
         Ok(PasskeyVerdict { verdict, user: None }) => {

@@ -21,11 +21,11 @@ pub(crate) enum PhoneConfirmation {
 
 /// Waits for the phone if a policy requires it.
 pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneConfirmation, Failure> {
-    let Some((token, seconds)) = verdict.awaited_push() else { return Ok(PhoneConfirmation::NotRequired) };
+    let Some((token, seconds)) = verdict.pending_push() else { return Ok(PhoneConfirmation::NotRequired) };
     let limit = Duration::from_secs(seconds);
     call.extend_timeout(limit);
     // Boxed to keep the future small for logins that do not wait.
-    if !Box::pin(call.shared.node.is_confirmed(&token.transaction_id, limit)).await? {
+    if !Box::pin(call.shared.node.wait_confirmed(&token.transaction_id, limit)).await? {
         return Ok(PhoneConfirmation::Unconfirmed);
     }
     Ok(PhoneConfirmation::Confirmed(Box::new(Check {

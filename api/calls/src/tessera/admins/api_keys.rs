@@ -11,7 +11,7 @@ use tessera_core::time::UnixMillis;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Listed")]
-struct Listed {
+struct KeySummary {
     name: String,
     scopes: Vec<String>,
     /// Unix timestamp in seconds.
@@ -23,28 +23,28 @@ struct Listed {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Created")]
-struct Created<'a> {
+struct CreatedKey<'a> {
     /// The key. It is shown only once.
     key: &'a str,
     /// Unix timestamp in seconds; `null` if the key never expires.
     expires: Option<u64>,
 }
 
-pub(crate) const LIST: Doc = Doc::new("Lists the API keys.", &[value::<Vec<Listed>>()]);
+pub(crate) const LIST: Doc = Doc::new("Lists the API keys.", &[value::<Vec<KeySummary>>()]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let keys = call.run(ListApiKeys).await?;
-    let listed = keys.iter().map(|(name, key)| Listed {
+    let summaries = keys.iter().map(|(name, key)| KeySummary {
         name: name.to_string(),
         scopes: key.scopes.iter().map(ToString::to_string).collect(),
         created: key.created_at.seconds(),
         created_by: key.created_by.to_string(),
         expires: key.expires_at.map(UnixMillis::seconds),
     });
-    Ok(reply::value(listed.collect::<Vec<_>>()))
+    Ok(reply::value(summaries.collect::<Vec<_>>()))
 }
 
-pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<Created<'_>>()])
+pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<CreatedKey<'_>>()])
     .notes("Send the key as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
     .takes(&[&[
         required("name", Text, "key name, as used in policies and the audit log"),
@@ -61,7 +61,7 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     let lifetime = params.number("lifetime")?;
     let request = CreateApiKey { name: params.owned("name"), scopes: params.list("scope"), lifetime };
     let new = call.run(request).await?;
-    Ok(reply::value(Created { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
+    Ok(reply::value(CreatedKey { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
 }
 
 pub(crate) const REVOKE: Doc =

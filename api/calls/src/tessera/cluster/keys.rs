@@ -19,7 +19,7 @@ struct Status {
     /// The number of secrets still encrypted with another key.
     stale: u64,
     keys: Vec<Key>,
-    nodes: Vec<Holder>,
+    nodes: Vec<NodeKeys>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -37,7 +37,7 @@ struct Key {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Holder")]
-struct Holder {
+struct NodeKeys {
     id: u64,
     reachable: bool,
     keys: Vec<u32>,
@@ -61,26 +61,26 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
 }
 
 fn render(status: &KeyStatus) -> Status {
-    let held: BTreeMap<KeyId, &str> =
+    let check_values: BTreeMap<KeyId, &str> =
         status.nodes.values().flatten().flatten().map(|(id, check)| (*id, check.as_str())).collect();
-    let found = &status.usage;
-    let needed: BTreeSet<KeyId> = found.required_keys().chain(status.current).collect();
-    let ids: BTreeSet<KeyId> = held
+    let key_usage = &status.usage;
+    let required: BTreeSet<KeyId> = key_usage.required_keys().chain(status.current).collect();
+    let ids: BTreeSet<KeyId> = check_values
         .keys()
-        .chain(found.sealed.keys())
-        .chain(found.pins.keys())
+        .chain(key_usage.sealed.keys())
+        .chain(key_usage.pins.keys())
         .chain(&status.current)
         .copied()
         .collect();
     let key = |id: &KeyId| Key {
         id: id.0,
-        check: held.get(id).copied().unwrap_or_default().to_owned(),
-        sealed: found.sealed.get(id).copied().unwrap_or_default(),
-        pins: found.pins.get(id).copied().unwrap_or_default(),
-        pin_key_stored: found.pin_keys.contains(id),
-        needed: needed.contains(id),
+        check: check_values.get(id).copied().unwrap_or_default().to_owned(),
+        sealed: key_usage.sealed.get(id).copied().unwrap_or_default(),
+        pins: key_usage.pins.get(id).copied().unwrap_or_default(),
+        pin_key_stored: key_usage.pin_keys.contains(id),
+        needed: required.contains(id),
     };
-    let node_keys = |(id, keys): (&u64, &Option<Vec<(KeyId, String)>>)| Holder {
+    let node_keys = |(id, keys): (&u64, &Option<Vec<(KeyId, String)>>)| NodeKeys {
         id: *id,
         reachable: keys.is_some(),
         keys: keys.iter().flatten().map(|(id, _)| id.0).collect(),

@@ -12,27 +12,27 @@ use super::NODE;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Leaving")]
-struct Leaving {
+struct RemovalStatus {
     node: u64,
     /// False if the node was already removed.
     begun: bool,
 }
 
 pub(crate) const REMOVE: Doc =
-    Doc::new("Removes a member from the cluster.", &[value::<Leaving>()]).takes(&[&[NODE]]);
+    Doc::new("Removes a member from the cluster.", &[value::<RemovalStatus>()]).takes(&[&[NODE]]);
 
 /// Removes a member, unless the reachable nodes would then lose quorum. A leader transfers leadership first.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
     let started = remove_node(&call, node).await?;
-    Ok(reply::value(Leaving { node, begun: started }))
+    Ok(reply::value(RemovalStatus { node, begun: started }))
 }
 
-pub(crate) const LEAVE: Doc = Doc::new("Removes this node from the cluster.", &[value::<Leaving>()]);
+pub(crate) const LEAVE: Doc = Doc::new("Removes this node from the cluster.", &[value::<RemovalStatus>()]);
 
 /// Drains this node's clients, then removes and stops the node.
 pub(crate) async fn leave(call: Call) -> Result<Reply, Failure> {
     let node = call.shared.node.config().node.id;
     leave_cluster(&call).await?;
-    Ok(reply::value(Leaving { node, begun: true }))
+    Ok(reply::value(RemovalStatus { node, begun: true }))
 }

@@ -128,8 +128,8 @@ fn revalidation_fills_in_missing_claims() {
         user_id: "eve".into(),
         at: NOW,
     };
-    let typed = Administrator { login: "EVE".to_owned(), ..admin() };
-    let issued = issue(&typed, identity(), KEY, NOW, LIFETIME).unwrap();
+    let upper_case = Administrator { login: "EVE".to_owned(), ..admin() };
+    let issued = issue(&upper_case, identity(), KEY, NOW, LIFETIME).unwrap();
     let mut claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
     assert!(claims.update_from(KEY, &stored(None)) && claims.credential.is_empty());
     assert_eq!(claims.administrator(), stored(None).administrator);
@@ -159,17 +159,17 @@ fn sessions_are_renewed_only_near_expiry() {
     assert!(!claims.needs_renewal(NOW.plus_seconds(1500), LIFETIME));
     assert!(claims.needs_renewal(NOW.plus_seconds(1501), LIFETIME));
     assert!(!claims.needs_renewal(NOW.plus_seconds(1799), Lifetime { refresh: 0, ..LIFETIME }));
-    let endless = issue(&admin(), identity(), KEY, NOW, Lifetime { expires: 0, ..LIFETIME }).unwrap();
-    let claims = jwt::verify(&endless.token, KEY, NOW.seconds()).unwrap();
+    let non_expiring = issue(&admin(), identity(), KEY, NOW, Lifetime { expires: 0, ..LIFETIME }).unwrap();
+    let claims = jwt::verify(&non_expiring.token, KEY, NOW.seconds()).unwrap();
     assert!(claims.exp.is_none() && !claims.needs_renewal(NOW.plus_seconds(1 << 40), LIFETIME));
 }
 
 #[test]
 fn renewal_does_not_extend_the_absolute_lifetime() {
-    let renewed = |seconds: u64| claims(&admin(), identity(), NOW.plus_seconds(seconds), LIFETIME);
-    assert_eq!(renewed(40_000).exp, Some(1_041_800));
-    assert!(renewed(40_000).needs_renewal(NOW.plus_seconds(41_700), LIFETIME));
-    let last = renewed(43_000);
+    let renew_after = |seconds: u64| claims(&admin(), identity(), NOW.plus_seconds(seconds), LIFETIME);
+    assert_eq!(renew_after(40_000).exp, Some(1_041_800));
+    assert!(renew_after(40_000).needs_renewal(NOW.plus_seconds(41_700), LIFETIME));
+    let last = renew_after(43_000);
     assert_eq!(last.exp, Some(1_043_200));
     assert!(!last.needs_renewal(NOW.plus_seconds(43_100), LIFETIME));
     assert!(!last.is_too_old(NOW.plus_seconds(43_199), LIFETIME));

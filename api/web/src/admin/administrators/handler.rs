@@ -52,8 +52,8 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
 
 /// Returns the caller's username if the caller is a local administrator.
 fn local_admin_username(call: &Call) -> Option<&str> {
-    let own = call.caller.administrator.as_ref().filter(|own| is_local_admins(&own.resolver));
-    own.map(|own| own.login.as_str())
+    let admin = call.caller.administrator.as_ref().filter(|admin| is_local_admins(&admin.resolver));
+    admin.map(|admin| admin.login.as_str())
 }
 
 async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Reply, Failure> {
@@ -93,12 +93,12 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
 
 /// Starts a new session, because changing the password ended the current one.
 async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<Reply, Failure> {
-    let Some(admitted) = call.run_as("admin/login", request).await? else {
+    let Some(admin) = call.run_as("admin/login", request).await? else {
         return Ok(see_other("/manage/login"));
     };
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    Ok(match session::begin(&*state, &shared.node.keyring(), &admitted, now, shared.settings.lifetime()) {
+    Ok(match session::begin(&*state, &shared.node.keyring(), &admin, now, shared.settings.lifetime()) {
         Ok((issued, names)) => shared.settings.cookies().set(next, &names, &issued.token, &issued.csrf),
         Err(_) => see_other("/manage/login"),
     })
@@ -150,8 +150,8 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
         // Evaluating another administrator's permissions writes no audit entry in their name.
         let caller = Caller { administrator, ..call.caller.clone() };
         let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
-        let is_own = local_admin_username(call) == Some(&login);
-        locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_caller: is_own });
+        let is_caller = local_admin_username(call) == Some(&login);
+        locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_caller });
     }
     Ok(locals)
 }

@@ -97,12 +97,12 @@ impl AdminRights {
 }
 
 /// Joins items as "a, b and c".
-fn join_list(language: Language, all: &[String]) -> String {
-    match all {
+fn join_list(language: Language, items: &[String]) -> String {
+    match items {
         [first @ .., last] if !first.is_empty() => {
             say!(language, "{0} and {last}", "{0} und {last}", first.join(", "))
         }
-        _ => all.concat(),
+        _ => items.concat(),
     }
 }
 
@@ -292,7 +292,7 @@ impl AdministratorsPage<'_> {
 impl AdminResolver {
     fn render(&self, language: Language) -> Markup {
         let names: Vec<String> = self.users.iter().map(|(name, login)| format!("{name} ({login})")).collect();
-        let more =
+        let remaining =
             self.total.unwrap_or_default().saturating_sub(u64::try_from(names.len()).unwrap_or(u64::MAX));
         html! {
             li {
@@ -306,7 +306,7 @@ impl AdminResolver {
                             (language.say("These users cannot sign in right now.", "Diese Benutzer können sich derzeit nicht anmelden."))
                         } @else {
                             (names.join(", "))
-                            @if more > 0 { (say!(language, " and {0} more", " und {0} weitere", language.number(more))) }
+                            @if remaining > 0 { (say!(language, " and {0} more", " und {0} weitere", language.number(remaining))) }
                         }
                     }
                 }

@@ -11,7 +11,7 @@ use crate::components::audit_event::EventKind;
 use crate::components::form::{dropdown, url_encode};
 use crate::components::pager::Pager;
 use crate::components::status::StatusStyle;
-use crate::components::timestamp::Day;
+use crate::components::timestamp::RelativeDay;
 use crate::components::{Icon, Timestamp};
 
 /// Entries further apart than this are never collapsed.
@@ -96,7 +96,7 @@ impl AuditPage<'_> {
 
     fn form(&self, language: Language) -> Markup {
         let Search { text, time, from, to, include_reads, .. } = self.search;
-        let times = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
+        let time_options = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
         let day = |name: &str, label: &str, value: &str| {
             html! { label { (label) input.input type="date" name=(name) value=(value); } }
         };
@@ -111,7 +111,7 @@ impl AuditPage<'_> {
                 }
                 label.span {
                     span.hidden { (language.say("Time", "Zeit")) }
-                    (dropdown("time", &times, time.code()))
+                    (dropdown("time", &time_options, time.code()))
                 }
                 div.days {
                     (day("from", language.say("From", "Von"), from))
@@ -174,14 +174,14 @@ impl AuditPage<'_> {
 }
 
 fn day_section(language: Language, rows: &[Row]) -> Markup {
-    let Some(when) = rows.first().map(|row| &row.timestamp) else { return html! {} };
+    let Some(timestamp) = rows.first().map(|row| &row.timestamp) else { return html! {} };
     html! {
         section.day {
             h2 {
-                @match when.day {
-                    Day::Today => (language.say("Today", "Heute")),
-                    Day::Yesterday => (language.say("Yesterday", "Gestern")),
-                    Day::ThisYear { .. } | Day::Other { .. } => (when.short(language)),
+                @match timestamp.day {
+                    RelativeDay::Today => (language.say("Today", "Heute")),
+                    RelativeDay::Yesterday => (language.say("Yesterday", "Gestern")),
+                    RelativeDay::ThisYear { .. } | RelativeDay::Other { .. } => (timestamp.short(language)),
                 }
             }
             ol.trail {
@@ -197,7 +197,7 @@ fn day_section(language: Language, rows: &[Row]) -> Markup {
 }
 
 /// Renders the summary line of an entry. `repeat_note` describes how often it was repeated.
-fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
+fn line(language: Language, row: &Row, repeat_note: Option<&str>) -> Markup {
     let label = row.kind.label(language);
     html! {
         summary {
@@ -205,10 +205,10 @@ fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
             span.who { (row.actor) }
             span.what {
                 (row.kind.style().badge(&label))
-                @if let Some(times) = times { " " span.soft { (times) } }
+                @if let Some(repeat_note) = repeat_note { " " span.soft { (repeat_note) } }
                 @if !row.is_verified { " " (StatusStyle::Error.badge(&language.say("not signed", "nicht signiert"))) }
             }
-            span.about.soft { @if times.is_none() || !row.is_successful_call() { (row.target) } }
+            span.about.soft { @if repeat_note.is_none() || !row.is_successful_call() { (row.target) } }
             span.from.soft { (row.client) }
         }
     }
@@ -229,11 +229,11 @@ fn single_row(language: Language, row: &Row) -> Markup {
 fn collapsed_rows(language: Language, rows: &[Row]) -> Markup {
     let (Some(newest), Some(oldest)) = (rows.first(), rows.last()) else { return html! {} };
     let (count, span) = (rows.len(), format_duration(language, newest.at.saturating_sub(oldest.at)));
-    let times = say!(language, "{count} times in {span}", "{count}-mal in {span}");
+    let repeat_note = say!(language, "{count} times in {span}", "{count}-mal in {span}");
     html! {
         li {
             details {
-                (line(language, newest, Some(&times)))
+                (line(language, newest, Some(&repeat_note)))
                 ol.trail { @for row in rows { (single_row(language, row)) } }
             }
         }
@@ -303,7 +303,7 @@ mod tests {
         Row {
             number: at,
             at,
-            timestamp: Timestamp { exact, day: Day::Today, hour: 17, minute: 20 },
+            timestamp: Timestamp { exact, day: RelativeDay::Today, hour: 17, minute: 20 },
             kind,
             actor: "alice@office".to_owned(),
             target: serial.to_owned(),
@@ -321,17 +321,17 @@ mod tests {
 
     #[test]
     fn collapses_repeated_entries() {
-        let wrong = |at| row(at, EventKind::Failed(FailureReason::WrongOtp), "T1");
-        let rows = [wrong(41), wrong(20), wrong(1), row(0, EventKind::LoggedIn, "T1")];
+        let wrong_otp = |at| row(at, EventKind::Failed(FailureReason::WrongOtp), "T1");
+        let rows = [wrong_otp(41), wrong_otp(20), wrong_otp(1), row(0, EventKind::LoggedIn, "T1")];
         let english = page(&rows, Language::English);
         assert!(english.contains("3 times in 40 seconds"), "{english}");
         assert_eq!(english.matches("Logged in").count(), 1);
         assert!(page(&rows, Language::German).contains("3-mal in 40 Sekunden"));
         for others in [
-            [wrong(5000), wrong(1)],
-            [wrong(2), row(1, EventKind::Failed(FailureReason::WrongOtp), "T2")],
-            [wrong(2), Row { actor: "bob".to_owned(), ..wrong(1) }],
-            [wrong(2), Row { is_verified: false, ..wrong(1) }],
+            [wrong_otp(5000), wrong_otp(1)],
+            [wrong_otp(2), row(1, EventKind::Failed(FailureReason::WrongOtp), "T2")],
+            [wrong_otp(2), Row { actor: "bob".to_owned(), ..wrong_otp(1) }],
+            [wrong_otp(2), Row { is_verified: false, ..wrong_otp(1) }],
         ] {
             assert!(!page(&others, Language::English).contains("times in"), "{others:?}");
         }

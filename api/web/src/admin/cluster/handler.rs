@@ -37,7 +37,7 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
     let has_quorum = cluster_view.members.tolerates.is_some();
     let is_allowed = |right: &str| has_quorum && ctx.may(right);
     // The integrity panel is the slowest to compute, so automatic refreshes skip it.
-    let safety = match call.page_request.is_fragment {
+    let integrity_panel = match call.page_request.is_fragment {
         true => None,
         false => Some(integrity::handler::collect(call, &ctx, &cluster_view).await?),
     };
@@ -48,7 +48,7 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
         warnings: &cluster_view.warnings(rights),
         nodes: &cluster_view.nodes(rights),
         joining: &cluster_view.joining_nodes(call, &ctx, rights),
-        safety: safety.as_ref(),
+        safety: integrity_panel.as_ref(),
         load: &local_node_load(call),
         permissions: ClusterPermissions {
             add: rights.members,

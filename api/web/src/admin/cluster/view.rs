@@ -137,7 +137,7 @@ impl ClusterPage<'_> {
                 }
                 div.person {
                     div.halves {
-                        @if let Some(safety) = self.safety { (safety.render(language, self.permissions, self.csrf)) }
+                        @if let Some(panel) = self.safety { (panel.render(language, self.permissions, self.csrf)) }
                         (self.load.render(language))
                     }
                 }
@@ -169,8 +169,9 @@ impl ClusterPage<'_> {
 mod tests {
     use super::*;
 
-    fn summary_text(all: usize, unreachable: &[u64], tolerates: Option<usize>) -> (Tone, String) {
-        let quorum = QuorumStatus { voters: all, unreachable: unreachable.to_vec(), tolerates };
+    fn summary_text(voter_count: usize, unreachable: &[u64], tolerance: Option<usize>) -> (Tone, String) {
+        let quorum =
+            QuorumStatus { voters: voter_count, unreachable: unreachable.to_vec(), tolerates: tolerance };
         let (tone, title, text) = quorum.summary(Language::English, unreachable.is_empty());
         (tone, format!("{title} {text}"))
     }

@@ -37,9 +37,9 @@ pub(crate) enum Warning {
 
 impl Warning {
     pub(crate) fn render(&self, language: Language) -> Markup {
-        let replaced =
+        let node_to_replace =
             if let Self::Unreachable { node, may_replace: true } = self { Some(node) } else { None };
-        let buttons = replaced.map(|node| {
+        let buttons = node_to_replace.map(|node| {
             let address = format!("/manage/cluster/add?replaces={node}");
             html! { (button("", &address, None, language.say("Replace…", "Ersetzen…"))) }
         });

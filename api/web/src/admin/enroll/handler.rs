@@ -26,7 +26,7 @@ use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_se
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::row::{full_name, user_url};
-use crate::components::token::{grouped_secret, token_url};
+use crate::components::token::{format_secret, token_url};
 use crate::layout::Section;
 
 /// Maximum number of unassigned tokens to suggest. Any other serial can be typed in.
@@ -184,7 +184,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
             name: &contact.name,
             image: &svg_uri(url.expose()),
             url: url.expose(),
-            key: &grouped_secret(url.expose()),
+            key: &format_secret(url.expose()),
             digits,
             return_url: &back,
             csrf: &ctx.csrf,
@@ -297,7 +297,7 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
         return Err(Refusal::MissingParameter("user").into());
     }
     let is_code = (6..=10).contains(&submitted.len()) && submitted.bytes().all(|byte| byte.is_ascii_digit());
-    let by_code = match is_code {
+    let otp_match = match is_code {
         true => {
             let otp = Some(SecretText::from(submitted.as_str()));
             let request = SerialByOtp { otp, token_type: None, realm: None, assigned: Some(false) };
@@ -305,7 +305,7 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
         }
         false => None,
     };
-    let serial = by_code.unwrap_or(submitted);
+    let serial = otp_match.unwrap_or(submitted);
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
     call.run_as("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
     Ok(Flash { action: "assign", subject: &serial, count: 1 }.redirect_to(&user_url(&realm, &login)))

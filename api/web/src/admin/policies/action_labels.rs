@@ -29,7 +29,7 @@ const fn phrase(
 const AUTHENTICATION: &str = "authentication";
 const AUTHORIZATION: &str = "authorization";
 const ENROLLMENT: &str = "enrollment";
-const SELF: &str = "selfservice";
+const SELFSERVICE: &str = "selfservice";
 
 const ON: &[&str] = &["true"];
 const OFF: &[&str] = &["false"];
@@ -48,7 +48,7 @@ const ASSIGNMENT_LABELS: &[Value] = &[
     (ON, ["is assigned that token", "bekommt es"]),
     (OFF, ["is not assigned that token", "bekommt es nicht"]),
 ];
-const MAY_OR_MAY_NOT_LABELS: &[Value] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
+const ALLOW_DENY_LABELS: &[Value] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
 const PERMISSION_LABELS: &[Value] = &[(ON, ["may", "dürfen sie"]), (OFF, ["may not", "dürfen sie nicht"])];
 
 const PHRASES: &[Phrase] = &[
@@ -120,7 +120,7 @@ const PHRASES: &[Phrase] = &[
             "They {} log in; other users need their own policy",
             "Sie {} sich anmelden; andere Benutzer brauchen eine eigene Richtlinie",
         ],
-        MAY_OR_MAY_NOT_LABELS,
+        ALLOW_DENY_LABELS,
     ),
     phrase(
         AUTHORIZATION,
@@ -192,20 +192,20 @@ const PHRASES: &[Phrase] = &[
         ASSIGNMENT_LABELS,
     ),
     phrase(
-        SELF,
+        SELFSERVICE,
         "otp_pin_minlength",
         ["PINs must have at least {} characters", "Eine PIN hat mindestens {} Zeichen"],
         &[],
     ),
     phrase(
-        SELF,
+        SELFSERVICE,
         "otp_pin_maxlength",
         ["PINs can have at most {} characters", "Eine PIN hat höchstens {} Zeichen"],
         &[],
     ),
-    phrase(SELF, "otp_pin_contents", ["A PIN contains {}", "Eine PIN enthält {}"], &[]),
+    phrase(SELFSERVICE, "otp_pin_contents", ["A PIN contains {}", "Eine PIN enthält {}"], &[]),
     phrase(
-        SELF,
+        SELFSERVICE,
         "fresh_factor",
         [
             "Changes require second-factor verification within the last {}",
@@ -213,8 +213,13 @@ const PHRASES: &[Phrase] = &[
         ],
         &[],
     ),
-    phrase(SELF, "helpdesk_text", ["The helpdesk contact is {}", "Der Helpdesk-Kontakt lautet {}"], &[]),
-    phrase(SELF, "footer_text", ["The page footer is {}", "Die Fußzeile lautet {}"], &[]),
+    phrase(
+        SELFSERVICE,
+        "helpdesk_text",
+        ["The helpdesk contact is {}", "Der Helpdesk-Kontakt lautet {}"],
+        &[],
+    ),
+    phrase(SELFSERVICE, "footer_text", ["The page footer is {}", "Die Fußzeile lautet {}"], &[]),
 ];
 
 /// Scope, action and a verb phrase for each permission.
@@ -290,29 +295,29 @@ const RIGHTS: &[(&str, &str, Bilingual)] = &[
     ("reporting.access", "show", ["view reports", "Berichte sehen"]),
     ("reporting.access", "delete_all", ["delete all reports", "alle Berichte löschen"]),
     ("reporting.access", "delete_before", ["delete old reports", "alte Berichte löschen"]),
-    (SELF, "assign", ["claim an unassigned token", "sich ein freies Token zuweisen"]),
-    (SELF, "unassign", ["unassign their tokens", "ein Token zurückgeben"]),
-    (SELF, "delete", ["delete their tokens", "eigene Token löschen"]),
-    (SELF, "disable", ["disable their tokens", "eigene Token deaktivieren"]),
-    (SELF, "enable", ["enable their tokens", "eigene Token aktivieren"]),
-    (SELF, "resync", ["resync their tokens", "eigene Token synchronisieren"]),
-    (SELF, "verify", ["test their tokens", "eigene Token testen"]),
-    (SELF, "reset", ["unlock their tokens", "eigene Token entsperren"]),
-    (SELF, "setOTPPIN", ["set their PIN", "die eigene PIN setzen"]),
-    (SELF, "setDescription", ["rename their tokens", "eigene Token umbenennen"]),
+    (SELFSERVICE, "assign", ["claim an unassigned token", "sich ein freies Token zuweisen"]),
+    (SELFSERVICE, "unassign", ["unassign their tokens", "ein Token zurückgeben"]),
+    (SELFSERVICE, "delete", ["delete their tokens", "eigene Token löschen"]),
+    (SELFSERVICE, "disable", ["disable their tokens", "eigene Token deaktivieren"]),
+    (SELFSERVICE, "enable", ["enable their tokens", "eigene Token aktivieren"]),
+    (SELFSERVICE, "resync", ["resync their tokens", "eigene Token synchronisieren"]),
+    (SELFSERVICE, "verify", ["test their tokens", "eigene Token testen"]),
+    (SELFSERVICE, "reset", ["unlock their tokens", "eigene Token entsperren"]),
+    (SELFSERVICE, "setOTPPIN", ["set their PIN", "die eigene PIN setzen"]),
+    (SELFSERVICE, "setDescription", ["rename their tokens", "eigene Token umbenennen"]),
     (
-        SELF,
+        SELFSERVICE,
         "setMOTPPIN",
         ["set the device PIN of their mOTP app", "die Geräte-PIN der eigenen mOTP-App setzen"],
     ),
-    (SELF, "history", ["view their token history", "den Verlauf der eigenen Token sehen"]),
-    (SELF, "getserial", ["find a token by its code", "ein Token anhand des Codes finden"]),
+    (SELFSERVICE, "history", ["view their token history", "den Verlauf der eigenen Token sehen"]),
+    (SELFSERVICE, "getserial", ["find a token by its code", "ein Token anhand des Codes finden"]),
 ];
 
 /// Permissions whose names end in a token type.
 const PER_TYPE_RIGHTS: [(&str, &str, Bilingual); 2] = [
     ("admin", "init", ["enroll tokens", "Token ausrollen"]),
-    (SELF, "enroll", ["set up their own tokens", "eigene Token einrichten"]),
+    (SELFSERVICE, "enroll", ["set up their own tokens", "eigene Token einrichten"]),
 ];
 
 /// Describes a permission as a verb phrase.

@@ -78,7 +78,7 @@ pub(crate) fn time_window_presets(language: Language) -> [(&'static str, &'stati
 
 /// Returns true if `text` contains only wildcards and separators.
 pub(crate) fn is_wildcard(text: &str) -> bool {
-    text.contains('*') && text.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
+    text.contains('*') && text.chars().all(|c| matches!(c, '*' | ' ' | ';'))
 }
 
 pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
@@ -90,8 +90,8 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
         (false, _) if user.is_empty() => language.say("no users", "keine Benutzer").to_owned(),
         (false, _) => user.clone(),
     };
-    let names_realm = !is_wildcard(realm) && (!is_for_admins || scope == "admin");
-    if names_realm {
+    let show_realm = !is_wildcard(realm) && (!is_for_admins || scope == "admin");
+    if show_realm {
         text.push_str(&match is_for_admins {
             true => say!(language, ", for {realm}", ", für {realm}"),
             false => say!(language, " in {realm}", " aus {realm}"),
@@ -101,10 +101,10 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
         text.push_str(&say!(language, ", from {client}", ", von {client}"));
     }
     if !is_wildcard(time) {
-        let known = time_window_presets(language).into_iter().find(|(stored, _)| stored == time);
+        let preset = time_window_presets(language).into_iter().find(|(stored, _)| stored == time);
         text.push_str(", ");
         text.push_str(
-            known.map_or(language.say("at certain times", "zu bestimmten Zeiten"), |(_, name)| name),
+            preset.map_or(language.say("at certain times", "zu bestimmten Zeiten"), |(_, name)| name),
         );
     }
     text
@@ -124,21 +124,21 @@ mod tests {
             time: time.to_owned(),
             ..Policy::default()
         };
-        let always = "* * * * * *;";
+        let any_time = "* * * * * *;";
         for (policy, english, german) in [
-            (policy("authentication", "*", "*", "*", always), "all users", "alle Benutzer"),
+            (policy("authentication", "*", "*", "*", any_time), "all users", "alle Benutzer"),
             (
                 policy("authentication", "*", "office", "10.0.0.0/8", "* 8-17 * * 1-5 *"),
                 "all users in office, from 10.0.0.0/8, on weekdays from 08:00 to 18:00",
                 "alle Benutzer aus office, von 10.0.0.0/8, werktags von 8 bis 18 Uhr",
             ),
-            (policy("admin", "eve", "office", "*", always), "eve, for office", "eve, für office"),
+            (policy("admin", "eve", "office", "*", any_time), "eve, for office", "eve, für office"),
             (
                 policy("system", "*", "office", "*", "1 2 3 4 5 *"),
                 "every administrator, at certain times",
                 "alle Administratoren, zu bestimmten Zeiten",
             ),
-            (policy("audit", "", "*", "*", always), "no users", "keine Benutzer"),
+            (policy("audit", "", "*", "*", any_time), "no users", "keine Benutzer"),
         ] {
             assert_eq!(summarize(Language::English, &policy), english);
             assert_eq!(summarize(Language::German, &policy), german);

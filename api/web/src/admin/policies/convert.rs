@@ -39,7 +39,7 @@ pub(crate) fn differences(one: &PolicyFields, other: &PolicyFields) -> Vec<(&'st
 }
 
 fn action(definition: Option<&Definition>, name: &str, value: String) -> Action {
-    let input = match definition.map(|known| (known.values, known.kind)) {
+    let input = match definition.map(|def| (def.values, def.kind)) {
         Some((AllowedValues::OneOf(list), _)) => ValueInput::Choice(list),
         Some((AllowedValues::Within(min, max), _)) => ValueInput::Number(Some((min, max))),
         Some((_, ValueType::Int)) => ValueInput::Number(None),
@@ -59,8 +59,8 @@ fn action(definition: Option<&Definition>, name: &str, value: String) -> Action 
 
 pub(crate) fn actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
     let entries = actions_of(scope, text).into_iter();
-    let known = |key: &str| scope.and_then(|scope| catalogue::find(scope, key));
-    entries.map(|entry| action(known(&entry.key), &entry.key, entry.value)).collect()
+    let lookup = |key: &str| scope.and_then(|scope| catalogue::find(scope, key));
+    entries.map(|entry| action(lookup(&entry.key), &entry.key, entry.value)).collect()
 }
 
 /// Returns the scope's actions that the policy does not use yet.
@@ -73,5 +73,5 @@ pub(crate) fn available_actions(scope: Option<Scope>, text: &str) -> Vec<Action>
     let all =
         (scope.allows_wildcard_action() && is_unused("*")).then(|| action(None, "*", "true".to_owned()));
     let others = definitions(scope).filter(|definition| is_unused(definition.name));
-    all.into_iter().chain(others.map(|known| action(Some(known), known.name, example(known)))).collect()
+    all.into_iter().chain(others.map(|def| action(Some(def), def.name, example(def)))).collect()
 }

@@ -112,13 +112,13 @@ impl Draft {
             scope: Some(scope),
             enforce: false,
         };
-        let is_added = params.has("add");
+        let has_new_action = params.has("add");
         let original = text("seen");
         Self {
             policy,
             original,
             is_new: name.is_none(),
-            has_new_action: is_added,
+            has_new_action,
             action_query: text("find"),
             user: text("try_user"),
             client,
@@ -167,7 +167,7 @@ impl FormFields<'_> {
 
     /// Returns the action list, updated if the add or remove button was clicked.
     fn actions(&self) -> Vec<Entry> {
-        let dropped = self.0.text("drop").and_then(|position| position.parse().ok());
+        let drop_index = self.0.text("drop").and_then(|position| position.parse().ok());
         let fields = self.0.iter().filter_map(|(name, value)| {
             let (position, key) = name.strip_prefix("do.")?.split_once('.')?;
             Some((
@@ -175,7 +175,7 @@ impl FormFields<'_> {
                 Entry { key: key.to_owned(), value: normalize_newlines(value) },
             ))
         });
-        let mut fields: Vec<_> = fields.filter(|(position, _)| Some(*position) != dropped).collect();
+        let mut fields: Vec<_> = fields.filter(|(position, _)| Some(*position) != drop_index).collect();
         fields.sort_by_key(|(position, _)| *position);
         let scope = self.0.text("s.scope").and_then(Scope::find);
         let added =

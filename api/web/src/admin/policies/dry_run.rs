@@ -111,8 +111,9 @@ impl DryRun<'_> {
         };
         let mut reason = self.explain(language, &policy.fields, verdict);
         if policy.name.as_str() == draft.name {
-            let this = language.say("this policy", "diese Richtlinie");
-            reason = if reason.is_empty() { this.to_owned() } else { format!("{this}: {reason}") };
+            let draft_label = language.say("this policy", "diese Richtlinie");
+            reason =
+                if reason.is_empty() { draft_label.to_owned() } else { format!("{draft_label}: {reason}") };
         }
         html! {
             li { (style.badge(&state)) span.code { (policy.name) } span.soft { (reason) } }
@@ -267,7 +268,10 @@ pub(crate) fn policy_editors_note(language: Language, writers: &PolicyWriters) -
             )
             .to_owned(),
         (false, true) => language
-            .say("The same applies to all other administrators.", "Das gilt auch für alle anderen Administratoren.")
+            .say(
+                "The same applies to all other administrators.",
+                "Das gilt auch für alle anderen Administratoren.",
+            )
             .to_owned(),
         (false, false) => say!(
             language,

@@ -125,10 +125,10 @@ impl Editor<'_> {
 
     /// Returns true if an error can only be shown next to a raw field.
     fn has_raw_field_errors(&self) -> bool {
-        let is_text = |error: &FieldError| {
+        let is_raw_field = |error: &FieldError| {
             matches!(error.field, Some(PolicyField::Scope | PolicyField::Active | PolicyField::Actions))
         };
-        self.errors.iter().any(is_text) && !(self.is_new && self.actions.is_empty())
+        self.errors.iter().any(is_raw_field) && !(self.is_new && self.actions.is_empty())
     }
 
     fn condition_inputs(&self, language: Language) -> Markup {
@@ -213,11 +213,12 @@ impl Editor<'_> {
 
     /// Renders the actions that can still be added to the policy. Those with a sentence template come first.
     fn available_actions(&self, language: Language) -> Markup {
-        let has_label =
-            |offer: &&Action| Sentence::of(language, &self.policy.scope, &offer.name, &offer.value).is_some();
-        let matching = self.available_actions.iter().filter(|offer| self.matches_query(language, offer));
-        let (mut offers, others): (Vec<&Action>, Vec<&Action>) = matching.partition(has_label);
-        offers.extend(others);
+        let has_label = |action: &&Action| {
+            Sentence::of(language, &self.policy.scope, &action.name, &action.value).is_some()
+        };
+        let matching = self.available_actions.iter().filter(|action| self.matches_query(language, action));
+        let (mut choices, others): (Vec<&Action>, Vec<&Action>) = matching.partition(has_label);
+        choices.extend(others);
         html! {
             details.offers #more open[self.actions.is_empty() || !self.action_query.is_empty()] {
                 summary { (Icon::Plus) (language.say("Add another rule", "Weitere Regel hinzufügen")) }
@@ -225,8 +226,8 @@ impl Editor<'_> {
                     aria-label=(language.say("Search rules", "Regeln suchen"))
                         placeholder=(language.say("Search by name or description", "Nach Name oder Beschreibung suchen"));
                 ul #offers {
-                    @for offer in &offers { (self.action_option(language, offer)) }
-                    @if offers.is_empty() { li.soft { (language.say("No matching rules.", "Keine Treffer.")) } }
+                    @for action in &choices { (self.action_option(language, action)) }
+                    @if choices.is_empty() { li.soft { (language.say("No matching rules.", "Keine Treffer.")) } }
                 }
             }
         }
@@ -274,8 +275,8 @@ impl Editor<'_> {
         let say = |english, german| language.say(english, german);
         let scopes: Vec<(&str, &str)> = self.scopes.iter().map(|scope| (*scope, *scope)).collect();
         let active = if *active { "True" } else { "False" };
-        let raw_field = |name: &str, help: &str, index: &PolicyField, value: &str| {
-            let reason = self.errors.iter().find(|error| error.field.as_ref() == Some(index));
+        let raw_field = |name: &str, help: &str, target: &PolicyField, value: &str| {
+            let reason = self.errors.iter().find(|error| error.field.as_ref() == Some(target));
             let id = format!("t.{name}");
             field(&id, name, help, reason.map(|error| error.reason.as_str()), &text(&id, "text", value))
         };
@@ -402,18 +403,18 @@ fn value_input(
     values: &[(String, &str)],
     has_focus: bool,
 ) -> Markup {
-    let Action { name, value, input: blank, .. } = action;
-    let switch =
+    let Action { name, value, input: input_kind, .. } = action;
+    let on_off =
         [("true".to_owned(), language.say("on", "an")), ("false".to_owned(), language.say("off", "aus"))];
-    let plain: Vec<(String, &str)> = match blank {
+    let raw_options: Vec<(String, &str)> = match input_kind {
         ValueInput::Choice(list) => list.iter().map(|value| ((*value).to_owned(), *value)).collect(),
-        ValueInput::Switch => switch.to_vec(),
+        ValueInput::Switch => on_off.to_vec(),
         ValueInput::Number(_) | ValueInput::Text => Vec::new(),
     };
-    let options = if values.is_empty() { plain.as_slice() } else { values };
+    let options = if values.is_empty() { raw_options.as_slice() } else { values };
     let is_known = options.iter().any(|(known, _)| known == value);
     let size = value.chars().count().clamp(6, MAX_INLINE_LEN);
-    let limits = if let ValueInput::Number(limits) = blank { *limits } else { None };
+    let limits = if let ValueInput::Number(limits) = input_kind { *limits } else { None };
     html! {
         @if !options.is_empty() {
             select.blank name=(id) id=(id) aria-label=(name) autofocus[has_focus] {
@@ -422,7 +423,7 @@ fn value_input(
             }
         } @else if value.contains('\n') || value.chars().count() > MAX_INLINE_LEN {
             textarea.input name=(id) id=(id) aria-label=(name) rows="3" autofocus[has_focus] { (value) }
-        } @else if matches!(blank, ValueInput::Number(_)) {
+        } @else if matches!(input_kind, ValueInput::Number(_)) {
             input.blank type="number" name=(id) id=(id) value=(value) aria-label=(name) autofocus[has_focus]
                 min=[limits.map(|(least, _)| least)] max=[limits.map(|(_, most)| most)];
         } @else {

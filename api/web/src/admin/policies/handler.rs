@@ -53,8 +53,8 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
     ctx.require(WRITE)?;
     let search = PolicySearch::run(&call, &ctx).await?;
-    let copied = call.params.text("copy").and_then(|name| search.get(name));
-    let draft = match (copied, call.params.text("scope")) {
+    let source = call.params.text("copy").and_then(|name| search.get(name));
+    let draft = match (source, call.params.text("scope")) {
         (Some(policy), _) => Draft::copy(&policy.fields, &search.unused_name(policy.name.as_str())),
         (None, Some(scope)) => {
             let action = call.params.text("do").unwrap_or_default();
@@ -230,7 +230,7 @@ async fn form(
     let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
     let PolicyFields { scope, action, .. } = &dry_run.policy.fields;
     let scope = Scope::find(scope);
-    let (actions, offers) = (convert::actions(scope, action), convert::available_actions(scope, action));
+    let (actions, choices) = (convert::actions(scope, action), convert::available_actions(scope, action));
     let error = |problem: &PolicyFieldError| FieldError {
         field: Some(problem.field.clone()),
         reason: problem.reason.clone(),
@@ -243,7 +243,7 @@ async fn form(
         is_new: draft.is_new,
         original: &draft.original,
         actions: &actions,
-        available_actions: &offers,
+        available_actions: &choices,
         action_query: &draft.action_query,
         realms: &realms,
         scopes: &Scope::ALL.map(Scope::name),
@@ -273,9 +273,9 @@ pub(super) fn page_with_flash(
     ctx: &AdminContext,
     title: &str,
     content: &Markup,
-    open: Option<&Policy>,
+    selected: Option<&Policy>,
 ) -> Reply {
-    let flash = match open {
+    let flash = match selected {
         Some(policy) => policy_flash(call, ctx, policy),
         None => list_flash(call, ctx).map(|text| (text, None)),
     };
@@ -334,16 +334,16 @@ impl PolicySearch {
 
     /// Returns an unused policy name derived from `text`.
     fn unused_name(&self, text: &str) -> String {
-        let legal = |letter: &char| letter.is_ascii_alphanumeric() || *letter == '_';
-        let base: String = text.chars().take_while(legal).collect();
+        let is_name_char = |c: &char| c.is_ascii_alphanumeric() || *c == '_';
+        let base: String = text.chars().take_while(is_name_char).collect();
         let base = if base.is_empty() { "policy".to_owned() } else { base };
         let mut names =
             std::iter::once(base.clone()).chain((2_u64..).map(|number| format!("{base}_{number}")));
         names.find(|name| self.get(name).is_none()).unwrap_or(base)
     }
 
-    pub(super) fn index<'a>(&'a self, current_url: &'a str, open: &'a str) -> Policies<'a> {
+    pub(super) fn index<'a>(&'a self, current_url: &'a str, selected: &'a str) -> Policies<'a> {
         let Self { matching, query, may_write, .. } = self;
-        Policies { list: matching, query, current_url, selected: open, may_write: *may_write }
+        Policies { list: matching, query, current_url, selected, may_write: *may_write }
     }
 }

@@ -76,14 +76,14 @@ impl Policy {
             .collect();
         if rights.len() == self.actions.len() {
             let visible = rights.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
-            let more = rights.len().saturating_sub(2);
-            return match more {
+            let remaining = rights.len().saturating_sub(2);
+            return match remaining {
                 0 => action_labels::capitalize(&visible),
                 1 => action_labels::capitalize(&rights.join(", ")),
                 _ => say!(
                     language,
-                    "{0} and {more} more",
-                    "{0} und {more} weitere",
+                    "{0} and {remaining} more",
+                    "{0} und {remaining} weitere",
                     action_labels::capitalize(&visible)
                 ),
             };
@@ -91,7 +91,7 @@ impl Policy {
         let first = action_sentence(language, &self.scope, action, value);
         match others.len() {
             0 => first,
-            more => say!(language, "{first}, and {more} more", "{first}, und {more} weitere"),
+            remaining => say!(language, "{first}, and {remaining} more", "{first}, und {remaining} weitere"),
         }
     }
 
@@ -193,7 +193,7 @@ impl Policies<'_> {
 }
 
 pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
-    let fact = |name: &str, value: &str| html! { dt { (name) } dd.code { (value) } };
+    let detail_row = |name: &str, value: &str| html! { dt { (name) } dd.code { (value) } };
     html! {
         article.rule {
             header.head {
@@ -203,23 +203,23 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
             p { (action_labels::capitalize(&policy.conditions_summary(language))) ":" }
             ul.told { @for (action, value) in &policy.actions { li { (action_sentence(language, &policy.scope, action, value)) "." } } }
             dl.facts {
-                (fact("scope", &policy.scope))
-                (fact("user", &policy.user))
-                (fact("realm", &policy.realm))
-                (fact("client", &policy.client))
-                (fact("time", &policy.time))
+                (detail_row("scope", &policy.scope))
+                (detail_row("user", &policy.user))
+                (detail_row("realm", &policy.realm))
+                (detail_row("client", &policy.client))
+                (detail_row("time", &policy.time))
             }
         }
     }
 }
 
 /// Renders the delete confirmation. `version` is the one displayed, used to detect concurrent edits.
-pub(crate) fn confirm_removal(language: Language, policy: &Policy, seen: &str, csrf: &str) -> Markup {
+pub(crate) fn confirm_removal(language: Language, policy: &Policy, version: &str, csrf: &str) -> Markup {
     let address = url(&policy.name);
     let conditions = policy.conditions_summary(language);
     let buttons = html! {
         (Form { action: &address, csrf }.wrap("", &html! {
-            (hidden("seen", seen))
+            (hidden("seen", version))
             button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
         }))
         (button("", &address, None, language.say("Cancel", "Abbrechen")))
@@ -240,10 +240,10 @@ pub(crate) fn confirm_removal(language: Language, policy: &Policy, seen: &str, c
 }
 
 /// Renders the button that undoes enabling or disabling. Has no effect if the policy no longer matches `version`.
-pub(crate) fn undo(language: Language, name: &str, seen: &str, action: &str, csrf: &str) -> Markup {
+pub(crate) fn undo(language: Language, name: &str, version: &str, action: &str, csrf: &str) -> Markup {
     let address = url(name);
     let button = html! {
-        (hidden("seen", seen))
+        (hidden("seen", version))
         button.button.bare name="action" value=(action) { (language.say("Undo", "Rückgängig")) }
     };
     Form { action: &address, csrf }.wrap("", &button)

@@ -170,7 +170,7 @@ impl Provider<'_> {
     }
 
     fn fields(&self, language: Language, form: &FormValues) -> Markup {
-        let show = |is_advanced: bool| {
+        let render_fields = |is_advanced: bool| {
             let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
             html! { @for setting in fields { (setting_field(language, self.kind, &setting, form.values.get(setting.key))) } }
         };
@@ -190,7 +190,7 @@ impl Provider<'_> {
                     (field("name", language.say("Name", "Name"), language.say("Letters, digits, _ and -", "Buchstaben, Ziffern, _ und -"), None,
                         &html! { input.input name="name" id="name" value=(self.name) required pattern="[A-Za-z0-9_\\-]+" autocomplete="off" autocapitalize="none" autofocus[self.name.is_empty()]; }))
                 }
-                (show(false))
+                (render_fields(false))
             }
             details {
                 summary { (language.say("More settings", "Weitere Einstellungen")) }
@@ -200,7 +200,7 @@ impl Provider<'_> {
                     } @else {
                         (field("timeout", language.say("Timeout (seconds)", "Timeout (Sekunden)"), timeout_help, None, &text("timeout", "text", &form.timeout)))
                     }
-                    (show(true))
+                    (render_fields(true))
                 }
             }
             details {
@@ -437,9 +437,9 @@ mod tests {
         assert!(page(&provider).contains("The default provider cannot be deleted"));
         let in_use = Provider { used_by: &usages, ..provider.clone() };
         assert!(page(&in_use).contains("/manage/policies/texts") && !page(&in_use).contains("ask=remove"));
-        let only = Provider { is_only_provider: true, ..provider.clone() };
-        assert!(page(&only).contains("ask=remove"));
-        assert!(!page(&Provider { may_write: false, ..only }).contains("ask=remove"));
+        let sole_provider = Provider { is_only_provider: true, ..provider.clone() };
+        assert!(page(&sole_provider).contains("ask=remove"));
+        assert!(!page(&Provider { may_write: false, ..sole_provider }).contains("ask=remove"));
     }
 
     #[test]

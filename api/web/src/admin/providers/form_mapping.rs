@@ -43,22 +43,23 @@ impl Draft {
         let original = params.text("seen").and_then(|original| serde_json::from_str(original).ok());
         let original: Value = original.unwrap_or_else(|| json!({}));
         let text: Option<Value> = serde_json::from_str(submitted).ok();
-        let is_text = text.as_ref() != Some(&original) && !submitted.trim().is_empty();
+        let is_raw_edit = text.as_ref() != Some(&original) && !submitted.trim().is_empty();
         let (config, displayed, problem) = match text {
-            Some(text) if is_text => (text.to_string(), text, None),
+            Some(text) if is_raw_edit => (text.to_string(), text, None),
             // Keep invalid JSON as it is, so that validation later reports the syntax error and its position.
-            None if is_text => (submitted.to_owned(), original, None),
+            None if is_raw_edit => (submitted.to_owned(), original, None),
             Some(_) | None => {
-                let (filled, problem) = apply_fields(kind, original, params);
-                (filled.to_string(), filled, problem)
+                let (form_values, problem) = apply_fields(kind, original, params);
+                (form_values.to_string(), form_values, problem)
             }
         };
-        let mut filled = form(kind, &without_passwords(&displayed));
-        let readable = serde_json::from_str(submitted).map(|text: Value| pretty(&without_passwords(&text)));
-        filled.json = readable.unwrap_or_else(|_| redact_secret_lines(submitted));
-        filled.timeout = params.text("timeout").unwrap_or_default().to_owned();
-        filled.to = params.text("to").unwrap_or_default().to_owned();
-        Self { config, problem, values: filled, is_raw_edit: is_text }
+        let mut form_values = form(kind, &without_passwords(&displayed));
+        let pretty_json =
+            serde_json::from_str(submitted).map(|text: Value| pretty(&without_passwords(&text)));
+        form_values.json = pretty_json.unwrap_or_else(|_| redact_secret_lines(submitted));
+        form_values.timeout = params.text("timeout").unwrap_or_default().to_owned();
+        form_values.to = params.text("to").unwrap_or_default().to_owned();
+        Self { config, problem, values: form_values, is_raw_edit }
     }
 
     /// Returns the submitted values without passwords, for redisplay. Later edits are compared against `stored`.
@@ -108,9 +109,9 @@ fn to_plain_text(value: &Value) -> String {
 }
 
 fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
-    let uses = |role| is_on(config, key_of(kind, role));
+    let is_enabled = |role| is_on(config, key_of(kind, role));
     match (field.value_type, find(config, field.key)) {
-        _ if field.key == ENCRYPTION => match (uses(Role::ImplicitTls), uses(Role::StartTls)) {
+        _ if field.key == ENCRYPTION => match (is_enabled(Role::ImplicitTls), is_enabled(Role::StartTls)) {
             (true, _) => "tls".to_owned(),
             (false, true) => "starttls".to_owned(),
             (false, false) => "none".to_owned(),
@@ -119,8 +120,8 @@ fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
         // HTTP methods and authentication schemes are case-insensitive.
         (FieldType::Choice(all), Some(value)) => {
             let value = to_plain_text(value);
-            let known = all.iter().find(|known| known.eq_ignore_ascii_case(&value));
-            known.map_or(value, |known| (*known).to_owned())
+            let choice = all.iter().find(|choice| choice.eq_ignore_ascii_case(&value));
+            choice.map_or(value, |choice| (*choice).to_owned())
         }
         (FieldType::Choice(_), None) => field.default_value().to_owned(),
         (_, None) => String::new(),
@@ -234,19 +235,22 @@ fn without_passwords(config: &Value) -> Value {
     clear_masked(config, displayed)
 }
 
-fn clear_masked(sent: &Value, displayed: Value) -> Value {
-    match (sent, displayed) {
-        (Value::Object(sent), Value::Object(displayed)) => {
+fn clear_masked(submitted: &Value, displayed: Value) -> Value {
+    match (submitted, displayed) {
+        (Value::Object(submitted), Value::Object(displayed)) => {
             let member = |(name, displayed): (String, Value)| {
-                let member = sent.get(&name).map_or(Value::Null, |sent| clear_masked(sent, displayed));
+                let member =
+                    submitted.get(&name).map_or(Value::Null, |submitted| clear_masked(submitted, displayed));
                 (name, member)
             };
             Value::Object(displayed.into_iter().map(member).collect())
         }
-        (Value::Array(sent), Value::Array(displayed)) => {
-            sent.iter().zip(displayed).map(|(sent, displayed)| clear_masked(sent, displayed)).collect()
-        }
-        (sent, displayed) if *sent != displayed && displayed == SECRET_MASK => Value::from(""),
+        (Value::Array(submitted), Value::Array(displayed)) => submitted
+            .iter()
+            .zip(displayed)
+            .map(|(submitted, displayed)| clear_masked(submitted, displayed))
+            .collect(),
+        (submitted, displayed) if *submitted != displayed && displayed == SECRET_MASK => Value::from(""),
         (_, displayed) => displayed,
     }
 }
@@ -316,8 +320,8 @@ mod tests {
         });
         assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &fields)), expected);
         let without_account = [("SMTP_USER", ""), ("SMTP_PASSWORD", "")];
-        let open = json!({"START_TLS": true, "SMTP_PORT": 25});
-        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &without_account)), open);
+        let no_auth = json!({"START_TLS": true, "SMTP_PORT": 25});
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &without_account)), no_auth);
         let text = [("SMTP_PORT", "465"), ("config", r#"{"SMTP_SERVER": "other"}"#)];
         assert_eq!(
             config(&submit(ProviderClass::SmtpEmail, &original, &text)),

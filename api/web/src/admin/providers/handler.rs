@@ -201,14 +201,14 @@ impl ProviderContext {
                 Ok(ActionOutcome::Tested(TestResult { problem, server_response: response, is_send_test }))
             }
             ("default", _) => {
-                require_changed(
+                ensure_changed(
                     call.run_as("system/setDefaultProvider", SetDefaultProvider(self.params())).await?,
                 )?;
                 Ok(redirect("default", &page))
             }
             ("remove", _) => {
                 let managed = call.params.take_secret("managed");
-                require_changed(
+                ensure_changed(
                     call.run_as(
                         "system/delProvider",
                         DelProvider(ProviderParams { managed, ..self.params() }),
@@ -274,7 +274,7 @@ impl ProviderContext {
     }
 }
 
-fn require_changed(outcome: ProviderChangeOutcome) -> Result<(), Refusal> {
+fn ensure_changed(outcome: ProviderChangeOutcome) -> Result<(), Refusal> {
     match outcome {
         ProviderChangeOutcome::Applied => Ok(()),
         ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Other(problem)),

@@ -4,7 +4,9 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::admin::resolvers::view::{ResolverType, crumbs, reachability_badge, realm_url, resolver_url};
+use crate::admin::resolvers::view::{
+    ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
+};
 use crate::components::form::{dropdown, hidden, url_encode};
 use crate::components::{Form, Icon, Note, Tone, button};
 
@@ -45,7 +47,7 @@ impl RealmPage<'_> {
         html! {
             div.work.person {
                 div.head {
-                    div.named { (crumbs(language)) h1 { (self.name) } }
+                    div.named { (breadcrumb_nav(language)) h1 { (self.name) } }
                     @if self.removal.is_none() { (self.buttons(language)) }
                 }
                 p.soft { (self.description(language)) }

@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::reporting::trend::{Steps, delete_old, trends};
+use tessera_api_ops::reporting::trend::{TrendPeriod, delete_old, trends};
 use tessera_core::decide::reports::count_history::ReportedStatuses;
 use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
@@ -18,7 +18,7 @@ use super::view::{RealmCounts, Reports, TrendChart, TrendSection};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Timestamp;
-use crate::components::timestamp::Day;
+use crate::components::timestamp::RelativeDay;
 use crate::layout::Section;
 
 const PAGE: &str = "/manage/reports";
@@ -44,9 +44,9 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
     let (rows, all) = current_counts(&call, &ctx).await?.unzip();
     let has_dialog = problem.is_some() || call.params.text("ask") == Some("forget");
-    let (period, period_error) = match Steps::read(&call.params, ctx.now) {
+    let (period, period_error) = match TrendPeriod::read(&call.params, ctx.now) {
         Ok(period) => (period, None),
-        Err(refusal) => (Steps::last_30_days(ctx.now), Some(message(&refusal))),
+        Err(refusal) => (TrendPeriod::last_30_days(ctx.now), Some(message(&refusal))),
     };
     let history = match ctx.may("reporting.access/period") {
         true => Some(TrendData::find(&call, &ctx, period).await?),
@@ -127,7 +127,7 @@ struct TrendData {
 }
 
 impl TrendData {
-    async fn find(call: &Call, ctx: &AdminContext, period: Steps) -> Result<Self, Failure> {
+    async fn find(call: &Call, ctx: &AdminContext, period: TrendPeriod) -> Result<Self, Failure> {
         let status = call.params.text("status").and_then(TokenStatus::parse).unwrap_or(TokenStatus::TOTAL);
         let found = trends(call, status, period).await?;
         let is_recorded = match ctx.may("system/read") {
@@ -183,8 +183,8 @@ fn date(now: UnixMillis, at: UnixMillis) -> Timestamp {
     let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();
     let (month, day) = (to_u8(of.month), to_u8(of.day));
     let day = match of.year == today.year {
-        true => Day::ThisYear { month, day },
-        false => Day::Other { year: u16::try_from(of.year).unwrap_or(u16::MAX), month, day },
+        true => RelativeDay::ThisYear { month, day },
+        false => RelativeDay::Other { year: u16::try_from(of.year).unwrap_or(u16::MAX), month, day },
     };
     Timestamp { exact: iso_date(at), day, hour: to_u8(of.hour), minute: to_u8(of.minute) }
 }

@@ -99,8 +99,8 @@ impl Reports<'_> {
 
     fn current_counts_section(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
         let has_user_counts = self.totals.users.is_some();
-        let line = |name: &str, numbers: &RealmCounts| {
-            let RealmCounts { tokens, enabled, assigned, owners, users } = *numbers;
+        let line = |name: &str, counts: &RealmCounts| {
+            let RealmCounts { tokens, enabled, assigned, owners, users } = *counts;
             let (disabled, unassigned) = (tokens.saturating_sub(enabled), tokens.saturating_sub(assigned));
             html! {
                 tr {
@@ -134,7 +134,7 @@ impl Reports<'_> {
                                 @if has_user_counts { th.end { (language.say("Users", "Benutzer")) } }
                             }
                         }
-                        tbody { @for (name, numbers) in rows { (line(realm(language, name), numbers)) } }
+                        tbody { @for (name, counts) in rows { (line(realm(language, name), counts)) } }
                         @if rows.len() > 1 { tfoot { (line(language.say("Total", "Gesamt"), &self.totals)) } }
                     }
                 }
@@ -179,7 +179,7 @@ impl TrendSection<'_> {
     }
 
     fn table(&self, language: Language) -> Markup {
-        let top =
+        let y_max =
             self.trends.iter().flat_map(|trend| &trend.steps).flatten().max().copied().unwrap_or_default();
         let visible = self.trends.iter().filter(|trend| trend.all_time_peak.is_some());
         html! {
@@ -209,7 +209,7 @@ impl TrendSection<'_> {
                                     }
                                 }
                                 td.end { (number(language, trend.all_time_peak)) }
-                                td { (chart(language, &trend.steps, top)) }
+                                td { (chart(language, &trend.steps, y_max)) }
                             }
                         }
                     }
@@ -293,12 +293,12 @@ fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
 const HEIGHT: u64 = 100;
 
 /// Renders a step chart. `y_max` is the maximum across all charts, so that they share one scale.
-fn chart(language: Language, steps: &[Option<u64>], top: u64) -> Markup {
+fn chart(language: Language, steps: &[Option<u64>], y_max: u64) -> Markup {
     let mut path = String::new();
     let mut has_previous = false;
     for (index, count) in steps.iter().enumerate() {
         if let Some(count) = count {
-            let height = HEIGHT - (count.saturating_mul(HEIGHT) / top.max(1)).min(HEIGHT);
+            let height = HEIGHT - (count.saturating_mul(HEIGHT) / y_max.max(1)).min(HEIGHT);
             let begin = if has_previous { format!("V{height}") } else { format!("M{index} {height}") };
             path += &format!("{begin}H{}", index + 1);
         }

@@ -4,7 +4,9 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use super::view::{ResolverType, crumbs, links, reachability_badge, realm_url, resolver_url, user_count};
+use super::view::{
+    ResolverType, breadcrumb_nav, links, reachability_badge, realm_url, resolver_url, user_count,
+};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{self, dropdown};
 use crate::components::{Form, Icon, button, field};
@@ -49,7 +51,7 @@ impl ResolverPage<'_> {
         html! {
             div.work.person {
                 div.head {
-                    div.named { (crumbs(language)) h1 { (self.name) } }
+                    div.named { (breadcrumb_nav(language)) h1 { (self.name) } }
                     @if self.may_change && self.dialog == Dialog::Closed && self.kind != ResolverType::Administrators { (self.buttons(language)) }
                 }
                 p.soft {

@@ -11,7 +11,7 @@ use tessera_core::record::ResolverKind;
 use super::view::ResolverType;
 
 /// Field values, keyed by LinOTP parameter name.
-pub(crate) type Values = BTreeMap<String, String>;
+pub(crate) type FieldValues = BTreeMap<String, String>;
 
 /// Initial values of a new LDAP resolver, where they differ from the API's defaults.
 const LDAP_DEFAULTS: [(&str, &str); 6] = [
@@ -26,7 +26,7 @@ const LDAP_DEFAULTS: [(&str, &str); 6] = [
     ("TIMEOUT", "5"),
 ];
 /// Overrides of the LDAP defaults for Active Directory.
-const ACTIVE_DIRECTORY: [(&str, &str); 5] = [
+const AD_DEFAULTS: [(&str, &str); 5] = [
     ("LOGINNAMEATTRIBUTE", "sAMAccountName"),
     ("LDAPSEARCHFILTER", "(sAMAccountName=*)(objectClass=user)"),
     ("LDAPFILTER", "(&(sAMAccountName=%s)(objectClass=user))"),
@@ -100,23 +100,23 @@ pub(crate) fn location(view: &ResolverView) -> String {
     if view.admin { String::new() } else { filled.join(", ") }
 }
 
-pub(crate) fn preset(kind: ResolverType) -> Values {
-    let owned = |pairs: &[(&str, &str)]| -> Values {
+pub(crate) fn preset(kind: ResolverType) -> FieldValues {
+    let owned = |pairs: &[(&str, &str)]| -> FieldValues {
         pairs.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect()
     };
     match kind {
         ResolverType::Directory => owned(&LDAP_DEFAULTS),
         ResolverType::ActiveDirectory => {
             let mut all = owned(&LDAP_DEFAULTS);
-            all.extend(owned(&ACTIVE_DIRECTORY));
+            all.extend(owned(&AD_DEFAULTS));
             all
         }
         ResolverType::Database => owned(&SQL_DEFAULTS),
-        ResolverType::File | ResolverType::Imported | ResolverType::Administrators => Values::new(),
+        ResolverType::File | ResolverType::Imported | ResolverType::Administrators => FieldValues::new(),
     }
 }
 
-pub(crate) fn stored_values(view: &ResolverView) -> Values {
+pub(crate) fn stored_values(view: &ResolverView) -> FieldValues {
     let display_field = |(name, text): (&String, &String)| {
         let text = if is_mapping(name) { format_mapping(text) } else { text.clone() };
         (name.clone(), text)
@@ -125,15 +125,18 @@ pub(crate) fn stored_values(view: &ResolverView) -> Values {
 }
 
 /// Overwrites `values` with the submitted form values, except for secrets.
-pub(crate) fn with_submitted(mut values: Values, params: &Params) -> Values {
+pub(crate) fn merge_form_input(mut values: FieldValues, params: &Params) -> FieldValues {
     let submitted = params.iter().filter(|(name, _)| !is_secret(name));
     values.extend(submitted.map(|(name, text)| (name.to_owned(), text.to_owned())));
     values
 }
 
 /// Builds the parameters for `system/setResolver`, preserving those that the form does not show.
-pub(crate) fn to_parameters(before: &Values, params: &Params) -> Result<BTreeMap<String, String>, Refusal> {
-    let mut all = with_submitted(before.clone(), params);
+pub(crate) fn to_parameters(
+    before: &FieldValues,
+    params: &Params,
+) -> Result<BTreeMap<String, String>, Refusal> {
+    let mut all = merge_form_input(before.clone(), params);
     for (name, text) in all.iter_mut().filter(|(name, _)| is_mapping(name)) {
         *text = parse_mapping(name, text)?;
     }
@@ -210,9 +213,9 @@ mod tests {
 
     #[test]
     fn preserves_hidden_parameters_and_never_echoes_secrets() {
-        let before = Values::from([("Encoding".to_owned(), "latin1".to_owned())]);
+        let before = FieldValues::from([("Encoding".to_owned(), "latin1".to_owned())]);
         let params = form("Table=users&Password=geheim");
-        assert!(!with_submitted(before.clone(), &params).contains_key("Password"));
+        assert!(!merge_form_input(before.clone(), &params).contains_key("Password"));
         let all = to_parameters(&before, &params).unwrap();
         assert_eq!((all["Encoding"].as_str(), all["Password"].as_str()), ("latin1", "geheim"));
         assert!(!to_parameters(&before, &form("fileName=f")).unwrap().contains_key("content"));

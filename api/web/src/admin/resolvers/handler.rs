@@ -60,13 +60,13 @@ pub(super) fn kinds(ctx: &AdminContext) -> Vec<ResolverType> {
     ResolverType::CREATABLE.into_iter().filter(|kind| may_import || *kind != ResolverType::Imported).collect()
 }
 
-fn resolver_row(view: &ResolverView, realms: &[RealmName], all: &ResolverOverview) -> ResolverRow {
+fn resolver_row(view: &ResolverView, realms: &[RealmName], overview: &ResolverOverview) -> ResolverRow {
     ResolverRow {
         name: view.name.clone(),
         kind: fields::kind(view),
         location: fields::location(view),
         realms: realms.iter().map(ToString::to_string).collect(),
-        is_reachable: !all.unavailable.contains_key(&view.spec),
+        is_reachable: !overview.unavailable.contains_key(&view.spec),
     }
 }
 
@@ -121,8 +121,8 @@ pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
 }
 
 /// Returns the names of all user resolvers except those in `excluded`.
-pub(crate) fn other_resolvers(all: &ResolverOverview, excluded: &[&str]) -> Vec<String> {
-    let views = all.resolvers.iter().map(|(view, _)| view);
+pub(crate) fn other_resolvers(overview: &ResolverOverview, excluded: &[&str]) -> Vec<String> {
+    let views = overview.resolvers.iter().map(|(view, _)| view);
     let others = views.filter(|view| {
         fields::kind(view) != ResolverType::Administrators && !excluded.contains(&view.name.as_str())
     });

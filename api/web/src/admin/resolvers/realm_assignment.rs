@@ -8,7 +8,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::user::RealmName;
 
 use super::handler::{new_realm_name, set_realm};
-use super::test_result::{NEW_REALM, Placement};
+use super::test_result::{NEW_REALM, NameAndRealm};
 use super::view::ResolverType;
 
 /// Suggested name for the first realm.
@@ -20,7 +20,7 @@ pub(crate) async fn placement(
     kind: ResolverType,
     stored: Option<&str>,
     has_realm: bool,
-) -> Result<Placement, Failure> {
+) -> Result<NameAndRealm, Failure> {
     let params = &call.params;
     let submitted = |name: &str| params.text(name).map(str::to_owned);
     let name = match (submitted("name"), stored) {
@@ -29,21 +29,21 @@ pub(crate) async fn placement(
         (None, None) => unused_name(call, kind).await?,
     };
     if has_realm {
-        return Ok(Placement { name, ..Placement::default() });
+        return Ok(NameAndRealm { name, ..NameAndRealm::default() });
     }
     let mut realms: Vec<RealmView> = call.run_as("system/getRealms", GetRealms::default()).await?;
     realms.retain(|realm| !realm.admin);
     realms.sort_by_key(|realm| !realm.default);
-    let proposed = match (stored, realms.first()) {
+    let suggested_realm = match (stored, realms.first()) {
         (Some(_), _) => String::new(),
         (None, Some(realm)) => realm.name.to_string(),
         (None, None) => NEW_REALM.to_owned(),
     };
     let new_realm = if realms.is_empty() { FIRST_REALM } else { "" };
-    Ok(Placement {
+    Ok(NameAndRealm {
         name,
         realms: Some(realms.iter().map(|realm| realm.name.to_string()).collect()),
-        realm: submitted("realm").unwrap_or(proposed),
+        realm: submitted("realm").unwrap_or(suggested_realm),
         new_realm: submitted("new_realm").unwrap_or_else(|| new_realm.to_owned()),
         problem: None,
     })
@@ -59,8 +59,8 @@ async fn unused_name(call: &Call, kind: ResolverType) -> Result<String, Failure>
     };
     let existing = call.run_as("system/getResolvers", GetResolvers).await?;
     let is_free = |name: &String| existing.iter().all(|view| view.name != *name);
-    let numbered = (2..=existing.len().saturating_add(2)).map(|number| format!("{name}-{number}"));
-    Ok(std::iter::once(name.to_owned()).chain(numbered).find(is_free).unwrap_or_default())
+    let candidates = (2..=existing.len().saturating_add(2)).map(|number| format!("{name}-{number}"));
+    Ok(std::iter::once(name.to_owned()).chain(candidates).find(is_free).unwrap_or_default())
 }
 
 /// Validates the selected realm before anything is saved.

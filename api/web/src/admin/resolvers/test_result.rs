@@ -47,7 +47,7 @@ impl From<&Refusal> for TestResult {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Placement {
+pub(crate) struct NameAndRealm {
     pub(crate) name: String,
     /// Selectable realms; `None` if the resolver is already in one.
     pub(crate) realms: Option<Vec<String>>,
@@ -60,7 +60,7 @@ pub(crate) struct Placement {
 /// The form value that means "create a new realm". It cannot clash, because it is not a valid realm name.
 pub(crate) const NEW_REALM: &str = ":new";
 
-impl Placement {
+impl NameAndRealm {
     pub(crate) fn fields(&self, language: Language) -> Markup {
         let new_realm_label = language.say("New realm", "Neuer Realm");
         let none = language.say("None yet", "Noch keiner");
@@ -88,7 +88,7 @@ impl Placement {
 
 impl TestResult {
     /// Returns true if the resolver can be saved. Only LDAP resolvers may be saved after a failed test.
-    pub(crate) const fn may_be_saved(&self, kind: ResolverType) -> bool {
+    pub(crate) const fn allows_saving(&self, kind: ResolverType) -> bool {
         match self {
             Self::Success { .. } => true,
             Self::PasswordRequired => false,

@@ -260,7 +260,7 @@ impl ResolversPage<'_> {
 
     fn realm_form(&self, language: Language) -> Markup {
         let submitted = self.new_realm.cloned().unwrap_or_default();
-        let is_single = self.user_resolvers().count() == 1;
+        let has_one_resolver = self.user_resolvers().count() == 1;
         let content = html! {
             h2 { (language.say("New realm", "Neuer Realm")) }
             (field("realm", language.say("Name", "Name"), language.say("Users can append it to their username: alice@office", "Kann an den Benutzernamen angehängt werden: alice@office"),
@@ -268,7 +268,7 @@ impl ResolversPage<'_> {
             fieldset {
                 legend.label { (language.say("Resolvers", "Resolver")) }
                 @for resolver in self.user_resolvers() {
-                    (checkbox("stores[]", &resolver.name, is_single || submitted.resolvers.contains(&resolver.name), &resolver.name))
+                    (checkbox("stores[]", &resolver.name, has_one_resolver || submitted.resolvers.contains(&resolver.name), &resolver.name))
                 }
             }
             div.buttons {
@@ -288,15 +288,15 @@ pub(crate) fn reachability_badge(language: Language, is_reachable: bool) -> Mark
     }
 }
 
-pub(crate) fn crumbs(language: Language) -> Markup {
+pub(crate) fn breadcrumb_nav(language: Language) -> Markup {
     breadcrumbs(&[(Section::Resolvers.url(), Section::Resolvers.name(language))], "")
 }
 
-pub(crate) fn type_page(language: Language, all: &[ResolverType]) -> Markup {
+pub(crate) fn type_page(language: Language, kinds: &[ResolverType]) -> Markup {
     html! {
         div.work.person {
-            div { (crumbs(language)) h1 { (language.say("Choose a resolver type", "Resolver-Typ wählen")) } }
-            (type_picker(language, all))
+            div { (breadcrumb_nav(language)) h1 { (language.say("Choose a resolver type", "Resolver-Typ wählen")) } }
+            (type_picker(language, kinds))
         }
     }
 }
@@ -340,13 +340,14 @@ mod tests {
             realms: Vec::new(),
             is_reachable: true,
         };
-        let offers = |page: &str| ["kind=ad", "value=\"realm\"", "ask=realm"].map(|part| page.contains(part));
-        assert_eq!(offers(&page(&[], &[admins("linotp_admins")], true)), [true, false, false]);
-        assert_eq!(offers(&page(std::slice::from_ref(&resolver), &[], true)), [false, true, false]);
+        let shown_steps =
+            |page: &str| ["kind=ad", "value=\"realm\"", "ask=realm"].map(|part| page.contains(part));
+        assert_eq!(shown_steps(&page(&[], &[admins("linotp_admins")], true)), [true, false, false]);
+        assert_eq!(shown_steps(&page(std::slice::from_ref(&resolver), &[], true)), [false, true, false]);
         assert_eq!(
-            offers(&page(std::slice::from_ref(&resolver), &[admins("office")], true)),
+            shown_steps(&page(std::slice::from_ref(&resolver), &[admins("office")], true)),
             [false, false, true]
         );
-        assert_eq!(offers(&page(&[resolver], &[admins("office")], false)), [false, false, false]);
+        assert_eq!(shown_steps(&page(&[resolver], &[admins("office")], false)), [false, false, false]);
     }
 }

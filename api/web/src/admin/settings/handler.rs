@@ -154,20 +154,20 @@ async fn apply_changes(
 
 /// Records a change for the confirmation and for undo. Secret values are omitted.
 fn record_change(call: &Call, change: &SettingChange) -> SavedChange {
-    let SettingChange { key, expected: seen, value } = change;
+    let SettingChange { key, expected: old_value, value } = change;
     let configuration = call.shared.node.configuration();
     let is_sealed = configuration.settings.entry(key).is_some() && configuration.settings.text(key).is_none();
     let is_secret = is_sealed || catalogue::find(key).is_some_and(|spec| spec.kind == SettingType::Secret);
     let after = value.as_deref().map(|value| stored_value(key, value).into_owned()).unwrap_or_default();
-    SavedChange { key: key.clone(), values: (!is_secret).then(|| (seen.clone(), after)) }
+    SavedChange { key: key.clone(), values: (!is_secret).then(|| (old_value.clone(), after)) }
 }
 
 async fn undo(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
     let Some(saved) = last_saved(call) else { return Ok(Ok(see_other(PAGE))) };
-    let revert = |step: SavedChange| {
-        let (before, after) = step.values?;
+    let revert = |entry: SavedChange| {
+        let (before, after) = entry.values?;
         Some(SettingChange {
-            key: step.key,
+            key: entry.key,
             expected: after,
             value: Some(before).filter(|before| !before.is_empty()),
         })
@@ -210,7 +210,7 @@ async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failu
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
     };
-    if let ([only], false) = (page.hits().as_slice(), call.page_request.is_fragment) {
+    if let ([only], false) = (page.matching_keys().as_slice(), call.page_request.is_fragment) {
         return Ok(see_other(&format!("{PAGE}#{}", url_encode(only))));
     }
     let saved =

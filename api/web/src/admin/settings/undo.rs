@@ -40,17 +40,17 @@ fn signature(secret: &str, text: &str) -> String {
 
 impl UndoRecord {
     pub(crate) fn signed(&self, secret: &str) -> String {
-        let steps = |has_values: bool| {
+        let encode_changes = |with_values: bool| {
             let step = |step: &SavedChange| match &step.values {
-                Some((before, after)) if has_values => {
+                Some((before, after)) if with_values => {
                     format!(",{}:{}:{}", url_encode(&step.key), url_encode(before), url_encode(after))
                 }
                 Some(_) | None => format!(",{}", url_encode(&step.key)),
             };
             self.changes.iter().map(step).collect::<String>()
         };
-        let full_text = Some(steps(true)).filter(|text| text.len() <= MAX_ENCODED_LEN);
-        let text = format!("{}{}", self.at, full_text.unwrap_or_else(|| steps(false)));
+        let full_text = Some(encode_changes(true)).filter(|text| text.len() <= MAX_ENCODED_LEN);
+        let text = format!("{}{}", self.at, full_text.unwrap_or_else(|| encode_changes(false)));
         format!("{}!{text}", signature(secret, &text))
     }
 
@@ -90,7 +90,7 @@ impl UndoRecord {
 
     /// Renders the undo button while the change can still be undone.
     pub(crate) fn undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
-        let has_all_values = self.changes.iter().all(|step| step.values.is_some());
+        let has_all_values = self.changes.iter().all(|change| change.values.is_some());
         if !has_all_values || ctx.now.seconds().saturating_sub(self.at) > UNDO_WINDOW_SECONDS {
             return None;
         }
@@ -137,7 +137,7 @@ mod tests {
             "PIN before code: changed from on to off"
         );
         assert_eq!(description(&[saved_change("my.own", None)]), "my.own: saved");
-        let two = [saved_change("my.own", None), saved_change("DefaultOtpLen", Some(("6", "8")))];
-        assert_eq!(description(&two), "Saved: my.own · Code length");
+        let two_changes = [saved_change("my.own", None), saved_change("DefaultOtpLen", Some(("6", "8")))];
+        assert_eq!(description(&two_changes), "Saved: my.own · Code length");
     }
 }

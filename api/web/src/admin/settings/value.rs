@@ -143,7 +143,7 @@ mod tests {
             ("RADIUS_NAS_IDENTIFIER", defaults.radius_nas_identifier().to_owned()),
             ("PrependPin", on(defaults.prepends_pin())),
             ("splitAtSign", on(defaults.split_at_sign())),
-            ("AutoResync", on(defaults.resyncs_automatically())),
+            ("AutoResync", on(defaults.auto_resync_enabled())),
             ("DefaultResetFailCount", on(defaults.resets_fail_count())),
             ("PassOnUserNotFound", on(defaults.passes_unknown_users())),
             ("PassOnUserNoToken", on(defaults.passes_users_without_token())),

@@ -166,21 +166,22 @@ impl SettingsPage<'_> {
         html! { div role="alert" { (note.inline()) } }
     }
 
-    pub(crate) fn hits(&self) -> Vec<&str> {
+    pub(crate) fn matching_keys(&self) -> Vec<&str> {
         let terms: Vec<String> = self.query.to_lowercase().split_whitespace().map(str::to_owned).collect();
         let matches_terms = |text: &str| !terms.is_empty() && terms.iter().all(|word| text.contains(word));
-        let spec = self.rows().filter(|row| matches_terms(&searchable_text(row))).map(|row| row.key.as_str());
-        let others = self
+        let builtin_keys =
+            self.rows().filter(|row| matches_terms(&searchable_text(row))).map(|row| row.key.as_str());
+        let custom_keys = self
             .custom
             .iter()
             .map(|setting| setting.key.as_str())
             .filter(|key| matches_terms(&key.to_lowercase()));
-        spec.chain(others).collect()
+        builtin_keys.chain(custom_keys).collect()
     }
 
     /// Renders search results as in-page links, so that unsaved input is preserved.
     fn search_results(&self, language: Language) -> Markup {
-        let hits = self.hits();
+        let hits = self.matching_keys();
         html! {
             @if self.query.is_empty() {} @else if hits.is_empty() {
                 p.soft { (language.say("No matching settings. For per-user or per-realm options, see ", "Keine Treffer. Optionen je Benutzer oder Realm finden Sie unter "))
@@ -305,24 +306,24 @@ impl Row {
     }
 
     fn input(&self, language: Language, name: &str) -> Markup {
-        let described = self.described_by(language, name);
+        let description_ids = self.described_by(language, name);
         let invalid = self.problem.as_ref().map(|_| "true");
         let line = |kind: &str, mode: Option<&str>, hint: Option<&str>| {
             html! {
                 input.input type=(kind) id=(name) name=(name) value=(self.value) inputmode=[mode] placeholder=[hint]
                     autocomplete=(if kind == "password" { "new-password" } else { "off" }) spellcheck="false"
-                    aria-describedby=[described.as_deref()] aria-invalid=[invalid];
+                    aria-describedby=[description_ids.as_deref()] aria-invalid=[invalid];
             }
         };
         match self.spec.kind {
             SettingType::Switch => html! {
                 label.tick {
-                    input type="checkbox" id=(name) name=(name) value="True" checked[self.value == "True"] aria-describedby=[described.as_deref()];
+                    input type="checkbox" id=(name) name=(name) value="True" checked[self.value == "True"] aria-describedby=[description_ids.as_deref()];
                     span { (language.say("On", "An")) }
                 }
             },
             SettingType::Choice(options) => html! {
-                select.input id=(name) name=(name) aria-describedby=[described.as_deref()] {
+                select.input id=(name) name=(name) aria-describedby=[description_ids.as_deref()] {
                     @for (value, [english, german]) in options {
                         option value=(value) selected[*value == self.value] { (language.say(english, german)) }
                     }

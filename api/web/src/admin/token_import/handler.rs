@@ -19,7 +19,7 @@ use tessera_core::user::RealmName;
 use tessera_node::{ImportJobError, Node, RunError};
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::view::{Import, ImportResult, Preview, Sample, UploadOptions};
+use super::view::{Import, ImportResult, Preview, SampleToken, UploadOptions};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
@@ -43,11 +43,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     };
     let mut upload = Upload::new(&call, &ctx);
     let Some(permit) = call.shared.import_permit().await else {
-        let busy = ctx.language.say(
+        let busy_message = ctx.language.say(
             "Other files are being imported. Try again in a moment.",
             "Gerade werden andere Dateien importiert. Versuchen Sie es gleich noch einmal.",
         );
-        return Ok(upload.render_page(&call, &ctx, Some(busy), None));
+        return Ok(upload.render_page(&call, &ctx, Some(busy_message), None));
     };
     let parsed = match upload.open(&mut call, &ctx).await {
         Ok(parsed) => parsed,
@@ -200,7 +200,11 @@ fn number(count: usize) -> u64 {
     u64::try_from(count).unwrap_or(u64::MAX)
 }
 
-async fn preview_import(call: &Call, parsed: ParsedFile, seen: &str) -> Result<Preview, ImportJobError> {
+async fn preview_import(
+    call: &Call,
+    parsed: ParsedFile,
+    file_fingerprint: &str,
+) -> Result<Preview, ImportJobError> {
     let ParsedFile { job, skipped, failed, has_owners } = parsed;
     let mut summary = Summary { failed, ..Summary::default() };
     call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
@@ -212,14 +216,14 @@ async fn preview_import(call: &Call, parsed: ParsedFile, seen: &str) -> Result<P
         line_errors: skipped_lines(&skipped, &failed),
         sample: preview::first_rows(&job.rows).iter().map(sample).collect(),
         has_owners,
-        fingerprint: seen.to_owned(),
+        fingerprint: file_fingerprint.to_owned(),
     })
 }
 
-fn sample(token: &Value) -> Sample {
+fn sample(token: &Value) -> SampleToken {
     let text = |name: &str| token.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
     let number = |name: &str| token.get(name).and_then(Value::as_u64);
-    Sample {
+    SampleToken {
         line: number("line").unwrap_or_default(),
         serial: text("serial"),
         token_type: text("type"),

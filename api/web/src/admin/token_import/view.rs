@@ -33,7 +33,7 @@ pub(crate) struct UploadOptions {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Sample {
+pub(crate) struct SampleToken {
     pub(crate) line: u64,
     pub(crate) serial: String,
     pub(crate) token_type: String,
@@ -52,7 +52,7 @@ pub(crate) struct Preview {
     pub(crate) replaced: u64,
     pub(crate) unchanged: u64,
     pub(crate) line_errors: Vec<(usize, ImportProblem)>,
-    pub(crate) sample: Vec<Sample>,
+    pub(crate) sample: Vec<SampleToken>,
     pub(crate) has_owners: bool,
     /// Fingerprint of the file and options, which ensures that the import matches the preview.
     pub(crate) fingerprint: String,
@@ -303,9 +303,9 @@ fn line_errors(language: Language, errors: &[(usize, ImportProblem)]) -> Markup 
     }
 }
 
-fn samples(language: Language, samples: &[Sample]) -> Markup {
-    let codes = |sample: &Sample| {
-        let Sample { digits, step, hash, .. } = sample;
+fn samples(language: Language, samples: &[SampleToken]) -> Markup {
+    let codes = |sample: &SampleToken| {
+        let SampleToken { digits, step, hash, .. } = sample;
         let digits = digits.map(|digits| say!(language, "{digits} digits", "{digits} Ziffern"));
         let step = step.map(|step| say!(language, "every {step} s", "alle {step} s"));
         let hash = Some(hash.to_uppercase()).filter(|hash| !hash.is_empty());

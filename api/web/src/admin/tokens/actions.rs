@@ -137,10 +137,11 @@ fn changes(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Ref
             target.filter(|(name, _)| name == "phone").map(|(_, text)| text.clone()).unwrap_or_default(),
         ),
     ];
-    let differs = |(name, before): &(&'static str, String)| {
+    let changed_value = |(name, before): &(&'static str, String)| {
         params.text(name).filter(|input| input.trim() != before).map(|input| (*name, input.trim().to_owned()))
     };
-    let parsed = details.iter().filter_map(differs).map(|(name, text)| TokenProperty::parse(name, &text));
+    let parsed =
+        details.iter().filter_map(changed_value).map(|(name, text)| TokenProperty::parse(name, &text));
     Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 

@@ -106,13 +106,13 @@ impl TokenDetail<'_> {
         format!("/manage/tokens/{}", url_encode(self.serial))
     }
 
-    fn dialog_link(&self, class: &str, ask: &str, text: &str) -> Markup {
+    fn dialog_link(&self, class: &str, dialog_name: &str, text: &str) -> Markup {
         let back = if self.return_url.is_empty() {
             String::new()
         } else {
             format!("&back={}", url_encode(self.return_url))
         };
-        button(class, &format!("{}?ask={ask}{back}", self.url()), None, text)
+        button(class, &format!("{}?ask={dialog_name}{back}", self.url()), None, text)
     }
 
     fn form(&self, class: &str, content: &Markup) -> Markup {
@@ -238,18 +238,19 @@ impl TokenDetail<'_> {
             ),
             None => say!(language, "{digits} digits", "{digits} Ziffern"),
         };
-        let fact = |name: &str, value: &str| html! { @if !value.is_empty() { dt { (name) } dd { (value) } } };
+        let property =
+            |name: &str, value: &str| html! { @if !value.is_empty() { dt { (name) } dd { (value) } } };
         html! {
             section {
                 h3 { (language.say("Settings", "Einstellungen")) }
                 dl.facts {
-                    (fact(language.say("Serial", "Seriennummer"), self.serial))
-                    (fact(language.say("Description", "Beschreibung"), description))
-                    (fact(language.say("Realms", "Realms"), realms))
-                    (fact(language.say("Codes", "Codes"), &codes))
-                    @if let Some((_, target)) = target { (fact(language.say("Sent to", "Gesendet an"), target)) }
-                    (fact(language.say("Valid until", "Gültig bis"), &valid_until.replace('T', " ")))
-                    (fact(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
+                    (property(language.say("Serial", "Seriennummer"), self.serial))
+                    (property(language.say("Description", "Beschreibung"), description))
+                    (property(language.say("Realms", "Realms"), realms))
+                    (property(language.say("Codes", "Codes"), &codes))
+                    @if let Some((_, target)) = target { (property(language.say("Sent to", "Gesendet an"), target)) }
+                    (property(language.say("Valid until", "Gültig bis"), &valid_until.replace('T', " ")))
+                    (property(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
                     dt { (language.say("Created", "Angelegt")) } dd { (self.created.long(language)) }
                 }
             }

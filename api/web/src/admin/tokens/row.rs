@@ -55,7 +55,7 @@ pub(crate) fn owner(token: &TokenRow) -> Option<Owner> {
 }
 
 fn is_paired(token: &TokenRow) -> bool {
-    TokenType::find(token.token_type).is_none_or(|found| found.rules().is_connected(&token.info.0))
+    TokenType::find(token.token_type).is_none_or(|found| found.rules().has_paired_device(&token.info.0))
 }
 
 pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {

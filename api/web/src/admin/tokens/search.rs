@@ -42,9 +42,9 @@ impl Search {
         let query = params.text("q").unwrap_or_default().trim().to_owned();
         let filter = Filter::parse(params.text("show"));
         let by_code = find_by_code(call, ctx, &query).await?;
-        let searches_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.may("admin/userlist");
+        let include_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.may("admin/userlist");
         let user_search = async {
-            match searches_users {
+            match include_users {
                 true => call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: None }).await,
                 false => Ok(UserSearchResult::default()),
             }

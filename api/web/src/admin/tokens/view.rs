@@ -143,7 +143,7 @@ impl TokensPage<'_> {
                     }
                     (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say("Name, serial or current code", "Name, Seriennummer oder ein Code")))
                     div #found {
-                        (self.chips(language))
+                        (self.filter_chips(language))
                         (self.user_list(language))
                         (self.list(language))
                     }
@@ -154,7 +154,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn chips(&self, language: Language) -> Markup {
+    fn filter_chips(&self, language: Language) -> Markup {
         html! {
             nav.chips aria-label=(language.say("Filter", "Filter")) {
                 @for (filter, count) in Filter::ALL.into_iter().zip(self.counts) {

@@ -65,10 +65,10 @@ impl UserPage<'_> {
     }
 
     fn explanation(&self, language: Language) -> String {
-        let has_several = self.tokens.len() > 1;
+        let multiple_tokens = self.tokens.len() > 1;
         let (english, german) = match self.reason {
             DiagnosisReason::Ready => return self.last_login(language),
-            DiagnosisReason::Locked if has_several => (
+            DiagnosisReason::Locked if multiple_tokens => (
                 "No token is usable; one is locked after too many wrong codes.",
                 "Kein Token ist nutzbar; eines ist nach zu vielen falschen Codes gesperrt.",
             ),
@@ -81,7 +81,7 @@ impl UserPage<'_> {
             }
             DiagnosisReason::Expired => ("The token has expired.", "Das Token ist abgelaufen."),
             DiagnosisReason::NotYetValid => ("The token is not valid yet.", "Das Token gilt noch nicht."),
-            DiagnosisReason::Disabled if has_several => {
+            DiagnosisReason::Disabled if multiple_tokens => {
                 ("All tokens are disabled.", "Alle Token sind deaktiviert.")
             }
             DiagnosisReason::Disabled => ("The only token is disabled.", "Das Token ist deaktiviert."),

@@ -40,18 +40,18 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let query = params.text("q").unwrap_or_default().trim().to_owned();
     // With a single realm there is nothing to choose.
-    let only = || ctx.realms().next().filter(|_| ctx.realms().count() == 1).map(ToString::to_string);
-    let realm = params.owned("realm").or_else(only);
+    let sole_realm = || ctx.realms().next().filter(|_| ctx.realms().count() == 1).map(ToString::to_string);
+    let realm = params.owned("realm").or_else(sole_realm);
     let results = match query.is_empty() && realm.is_none() {
         true => UserSearchResult::default(),
         false => {
             call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: realm.clone() }).await?
         }
     };
-    if let ([only], false, false) =
+    if let ([sole_realm], false, false) =
         (results.users.as_slice(), call.page_request.is_fragment, query.is_empty())
     {
-        return Ok(reply::see_other(&user_url(only.realm.as_str(), &only.entry.login)));
+        return Ok(reply::see_other(&user_url(sole_realm.realm.as_str(), &sole_realm.entry.login)));
     }
     let page = page_number(params);
     let total = u64::try_from(results.users.len()).unwrap_or(u64::MAX);
@@ -106,9 +106,10 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         .filter(|text| !text.is_empty())
         .collect();
     // In a passwd file, the description repeats the other fields.
-    let repeats =
+    let is_redundant =
         |text: &String| contact_lines.iter().any(|other| other != text && text.contains(other.as_str()));
-    let contact_lines: Vec<String> = contact_lines.iter().filter(|text| !repeats(text)).cloned().collect();
+    let contact_lines: Vec<String> =
+        contact_lines.iter().filter(|text| !is_redundant(text)).cloned().collect();
     let realms = [RealmName::normalized(&realm)];
     let content = UserPage {
         name: &name,

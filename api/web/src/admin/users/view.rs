@@ -152,8 +152,13 @@ impl UserPage<'_> {
     }
 
     /// Links to a token dialog that returns to this page.
-    pub(super) fn dialog_link(&self, class: &str, item: &UserToken, ask: &str, text: &str) -> Markup {
-        button(class, &format!("{}?ask={ask}&back={}", item.address, url_encode(&self.url())), None, text)
+    pub(super) fn dialog_link(&self, class: &str, item: &UserToken, dialog_name: &str, text: &str) -> Markup {
+        button(
+            class,
+            &format!("{}?ask={dialog_name}&back={}", item.address, url_encode(&self.url())),
+            None,
+            text,
+        )
     }
 
     pub(super) fn new_token_button(&self, class: &str, language: Language) -> Markup {

@@ -12,7 +12,7 @@ use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::view::{self, ENROLLABLE, EnrollForm};
+use super::view::{self, ENROLLABLE_TYPES, EnrollForm};
 use crate::components::form::url_encode;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require};
 use crate::selfservice::layout::FormError;
@@ -32,7 +32,7 @@ impl PortalContext {
                 account.may_add(token_type) && account.address(token_type) != Some(("", false))
             }
         };
-        ENROLLABLE.into_iter().filter(is_offered).collect()
+        ENROLLABLE_TYPES.into_iter().filter(is_offered).collect()
     }
 }
 
@@ -45,7 +45,7 @@ pub(crate) async fn type_picker(call: Call) -> Result<Reply, Failure> {
 /// `ANY /selfservice/new/{type}`.
 pub(crate) async fn enroll_type(mut call: Call) -> Result<Reply, Failure> {
     let code = call.path_param("type").to_owned();
-    require(ENROLLABLE.contains(&code.as_str()))?;
+    require(ENROLLABLE_TYPES.contains(&code.as_str()))?;
     match (form_action(&call).as_str(), code.as_str()) {
         ("begin", "stock") => claim_token(call).await,
         ("begin", _) => begin(&mut call, &code).await,
@@ -56,7 +56,7 @@ pub(crate) async fn enroll_type(mut call: Call) -> Result<Reply, Failure> {
 async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply, Failure> {
     let portal = PortalContext::open(call).await?;
     require(error.is_some() || portal.enrollable_types().contains(&code))?;
-    portal.require_fresh_factor()?;
+    portal.require_recent_mfa()?;
     let (stored, may_edit) =
         TokenType::find(code).and_then(|known| portal.account.address(known)).unwrap_or(("", true));
     let page = EnrollForm {

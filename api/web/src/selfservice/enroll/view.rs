@@ -9,7 +9,7 @@ use crate::selfservice::pin;
 use crate::selfservice::second_factor::view::FactorForm;
 
 /// The enrollable token types, in display order. `stock` means claiming an existing token.
-pub(crate) const ENROLLABLE: [&str; 12] =
+pub(crate) const ENROLLABLE_TYPES: [&str; 12] =
     ["totp", "fido2", "push", "tan", "stock", "sms", "email", "qr", "yubico", "hmac", "motp", "pw"];
 
 pub(crate) fn needs_no_input(code: &str) -> bool {
@@ -189,7 +189,7 @@ pub(crate) struct ScanPage<'a> {
 
 impl ScanPage<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
-        let apps = match (self.key, self.url.starts_with("otpauth:")) {
+        let app_hint = match (self.key, self.url.starts_with("otpauth:")) {
             ("", true) => viewer.say(
                 "You need the privacyIDEA Authenticator app.",
                 "Sie brauchen die App privacyIDEA Authenticator.",
@@ -206,7 +206,7 @@ impl ScanPage<'_> {
                 li.card.step {
                     div.text {
                         h2 { (viewer.say("Add this account to your authenticator app", "Fügen Sie das Konto Ihrer Authenticator-App hinzu")) }
-                        p.soft { (apps) " " span.far { (viewer.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie dort auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) } }
+                        p.soft { (app_hint) " " span.far { (viewer.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie dort auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) } }
                         @if !self.key.is_empty() {
                             details data-secret {
                                 summary { (viewer.say("Can’t scan the code?", "Scannen nicht möglich?")) }

@@ -12,7 +12,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::user::RealmName;
 
-use super::view::{self, FirstStep};
+use super::view::{self, PasswordStep};
 use crate::components::form::url_encode;
 use crate::selfservice::context::{PortalContext, next_url, public_page};
 use crate::selfservice::enroll;
@@ -73,7 +73,7 @@ async fn form(call: &Call, error: Option<&FormError>) -> Result<Reply, Failure> 
             let request = json!({ "challenge": challenge.challenge, "rpId": challenge.rp_id, "userVerification": challenge.user_verification });
             (request.to_string(), challenge.challenge.as_str())
         });
-        let page = FirstStep {
+        let page = PasswordStep {
             login: call.params.text("username").unwrap_or_default(),
             next: next_url(call),
             realms: &realms,

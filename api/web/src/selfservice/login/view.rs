@@ -10,7 +10,7 @@ use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};
 use crate::selfservice::token::view::TokenCard;
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct FirstStep<'a> {
+pub(crate) struct PasswordStep<'a> {
     pub(crate) login: &'a str,
     pub(crate) next: &'a str,
     /// Selectable realms; empty to hide the selector.
@@ -22,7 +22,7 @@ pub(crate) struct FirstStep<'a> {
     pub(crate) error: Option<&'a FormError>,
 }
 
-impl FirstStep<'_> {
+impl PasswordStep<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let realms: Vec<(&str, &str)> = self.realms.iter().map(|realm| (*realm, *realm)).collect();
         let body = html! {
@@ -61,7 +61,7 @@ impl FirstStep<'_> {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct SecondStep<'a> {
+pub(crate) struct MfaStep<'a> {
     pub(crate) name: &'a str,
     /// Whether a signed-in user is confirming a change.
     pub(crate) is_step_up: bool,
@@ -74,7 +74,7 @@ pub(crate) struct SecondStep<'a> {
     pub(crate) error: Option<FormError>,
 }
 
-impl SecondStep<'_> {
+impl MfaStep<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let name = self.name;
         let lead = match self.is_step_up {
@@ -90,7 +90,7 @@ impl SecondStep<'_> {
                 "Das Passwort stimmt. Noch ein Schritt."
             ),
         };
-        let choose = |method: &TokenCard, class: &str| {
+        let method_button = |method: &TokenCard, class: &str| {
             viewer.form(
                 self.address,
                 "ask",
@@ -101,7 +101,7 @@ impl SecondStep<'_> {
         let body = html! {
             div.card.form-card {
                 (error_note(viewer, self.error.as_ref()))
-                @if let Some(method) = &self.preferred { (choose(method, "button main wide")) }
+                @if let Some(method) = &self.preferred { (method_button(method, "button main wide")) }
                 @match (&self.preferred, &self.factor_form) {
                     (Some(_), Some(prompt)) => { p.or { span { (viewer.say("or", "oder")) } } (prompt.render(viewer, "")) }
                     (None, Some(prompt)) => (prompt.render(viewer, "main")),
@@ -110,7 +110,7 @@ impl SecondStep<'_> {
                 }
             }
             ul.else {
-                @for method in &self.others { li { (choose(method, "plain link")) } }
+                @for method in &self.others { li { (method_button(method, "plain link")) } }
                 @if self.may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
                 li { a href="/selfservice/help" {
                     @if self.preferred.is_none() && self.factor_form.is_none() { (viewer.say("Contact the helpdesk", "Helpdesk kontaktieren")) }

@@ -134,7 +134,7 @@ pub(crate) const fn uses_numeric_codes(token: &OwnToken) -> bool {
 }
 
 /// Returns the code length shared by all `tokens`, or 0 if they differ.
-pub(crate) fn common_digits(tokens: &[&OwnToken]) -> u32 {
+pub(crate) fn common_otp_length(tokens: &[&OwnToken]) -> u32 {
     let digits = tokens.first().map_or(0, |token| token.row.digits);
     if tokens.iter().all(|token| token.row.digits == digits) { digits } else { 0 }
 }
@@ -169,7 +169,7 @@ impl PortalContext {
             _ if uses_numeric_codes(token) => FactorInput::Code(token.row.digits),
             _ => FactorInput::Text,
         };
-        let awaits_challenge = matches!(input, FactorInput::Challenge)
+        let needs_challenge = matches!(input, FactorInput::Challenge)
             && !responds_out_of_band(token.token_type)
             && token.token_type != TokenType::Fido2;
         FactorForm {
@@ -182,7 +182,7 @@ impl PortalContext {
                 .account
                 .pin_rule
                 .clone()
-                .filter(|_| token.is_pending && !token.has_pin && !awaits_challenge),
+                .filter(|_| token.is_pending && !token.has_pin && !needs_challenge),
             error,
             completes_enrollment: !token.is_finished(),
         }

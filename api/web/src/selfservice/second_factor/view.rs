@@ -48,22 +48,23 @@ pub(crate) struct FactorForm {
 
 impl FactorForm {
     pub(crate) fn render(&self, viewer: Viewer<'_>, button: &str) -> Markup {
-        let (mut wait, mut sign, mut make, mut action) = (None, None, None, "answer");
+        let (mut wait, mut get_options, mut create_options, mut action) = (None, None, None, "answer");
         match &self.input {
             FactorInput::Phone { .. } => wait = Some("/selfservice/waiting".to_owned()),
             FactorInput::Pairing(serial) => {
                 (wait, action) = (Some(format!("/selfservice/waiting?serial={}", url_encode(serial))), "ask");
             }
-            FactorInput::Passkey(request) => sign = Some(request),
-            FactorInput::NewPasskey(options) => (make, action) = (Some(options), "register"),
+            FactorInput::Passkey(request) => get_options = Some(request),
+            FactorInput::NewPasskey(options) => (create_options, action) = (Some(options), "register"),
             FactorInput::Challenge => action = "ask",
             FactorInput::Code(_) | FactorInput::Text => {}
         }
         let updates_in_place = self.completes_enrollment && matches!(self.input, FactorInput::Code(_));
-        let is_first_step = sign.or(make).is_some() && self.pin.is_none() && self.error.is_none();
+        let is_first_step =
+            get_options.or(create_options).is_some() && self.pin.is_none() && self.error.is_none();
         html! {
             form.question #confirm method="post" action=(self.address) data-part=[updates_in_place.then_some("confirm")]
-                data-wait=[wait] data-sign=[sign] data-passkey=[make] data-at-once[is_first_step] {
+                data-wait=[wait] data-sign=[get_options] data-passkey=[create_options] data-at-once[is_first_step] {
                 (hidden("csrf_token", viewer.csrf)) (hidden("do", action))
                 (hidden("serial", &self.serial)) (hidden("transaction", &self.transaction))
                 (error_note(viewer, self.error.as_ref()))
@@ -74,14 +75,14 @@ impl FactorForm {
     }
 
     fn fields(&self, viewer: Viewer<'_>, class: &str) -> Markup {
-        let wide = |text: &str| html! { button.button.wide.(class) { (text) } };
+        let wide_button = |text: &str| html! { button.button.wide.(class) { (text) } };
         html! {
             @match &self.input {
                 FactorInput::Code(digits) => (self.code(viewer, *digits, class)),
                 FactorInput::Text => {
                     (field("otp", if self.name.is_empty() { "Code" } else { &self.name }, "", None,
                         &html! { input.input #otp type="password" name="otp" autocomplete="off" required autofocus; }))
-                    (wide(viewer.say("Confirm", "Bestätigen")))
+                    (wide_button(viewer.say("Confirm", "Bestätigen")))
                 }
                 FactorInput::Phone { prompt, image, takes_code } => {
                     @if let Some(image) = image {
@@ -95,15 +96,15 @@ impl FactorForm {
                         (field("otp", viewer.say("Code, if your phone shows one", "Code, falls Ihr Handy einen zeigt"), "", None,
                             &html! { input.input #otp name="otp" inputmode="numeric" autocomplete="off"; }))
                     }
-                    (wide(viewer.say("I have confirmed it", "Ich habe bestätigt")))
+                    (wide_button(viewer.say("I have confirmed it", "Ich habe bestätigt")))
                 }
-                FactorInput::Pairing(_) => (wide(viewer.say("I have scanned it", "Ich habe gescannt"))),
-                FactorInput::Passkey(_) => { (hidden("otp", "")) (passkey_errors(viewer)) (wide(viewer.say("Use my passkey", "Passkey verwenden"))) }
+                FactorInput::Pairing(_) => (wide_button(viewer.say("I have scanned it", "Ich habe gescannt"))),
+                FactorInput::Passkey(_) => { (hidden("otp", "")) (passkey_errors(viewer)) (wide_button(viewer.say("Use my passkey", "Passkey verwenden"))) }
                 FactorInput::NewPasskey(_) => {
                     (hidden("attestationResponse", "")) (passkey_errors(viewer))
-                    (wide(viewer.say("Create passkey", "Passkey anlegen")))
+                    (wide_button(viewer.say("Create passkey", "Passkey anlegen")))
                 }
-                FactorInput::Challenge => (wide(viewer.say("Send request", "Anfrage senden"))),
+                FactorInput::Challenge => (wide_button(viewer.say("Send request", "Anfrage senden"))),
             }
         }
     }

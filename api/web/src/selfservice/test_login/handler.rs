@@ -12,7 +12,7 @@ use tessera_core::record::{Key, Record, TokenType};
 use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::state::StateRead as _;
 
-use super::view::TestLogin;
+use super::view::TestLoginPage;
 use crate::selfservice::layout::{PortalLayout, Viewer};
 
 /// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
@@ -56,17 +56,17 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
             .enrollment_url()
             .or(Some(challenge.message.as_str()).filter(|message| message.contains("://")))
     });
-    let out_of_band =
+    let oob_challenge =
         challenge.filter(|challenge| TokenType::find(challenge.token_type).is_some_and(responds_out_of_band));
-    let ticket = out_of_band
+    let ticket = oob_challenge
         .and_then(|challenge| ticket(&call, challenge.transaction_id.as_str()))
         .unwrap_or_default();
     let (image, wait) = (
         code.map(svg_uri),
-        out_of_band
+        oob_challenge
             .map(|challenge| format!("{address}?transactionid={}&ticket={ticket}", challenge.transaction_id)),
     );
-    let page = TestLogin {
+    let page = TestLoginPage {
         address: &address,
         user: call.params.text("user").unwrap_or_default(),
         has_three_fields: address == "/auth/index3",

@@ -7,7 +7,7 @@ use crate::components::{Note, Tone, field, hidden};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct TestLogin<'a> {
+pub(crate) struct TestLoginPage<'a> {
     pub(crate) address: &'a str,
     pub(crate) user: &'a str,
     /// Whether the PIN and the code have separate fields.
@@ -23,7 +23,7 @@ pub(crate) struct TestLogin<'a> {
     pub(crate) ticket: &'a str,
 }
 
-impl TestLogin<'_> {
+impl TestLoginPage<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let secret = |name: &str, label: &str| {
             field(

@@ -104,22 +104,22 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
         ("unassign", &UNASSIGN, true),
         ("delete", &DELETE, true),
     ];
-    let permitted: Vec<&str> = candidates
+    let actions: Vec<&str> = candidates
         .into_iter()
         .filter(|(_, right, applies)| *applies && account.is_permitted(right))
         .map(|(action_name, ..)| action_name)
         .collect();
     let page = TokenPage {
         card: &portal.token_card(&call, token),
-        allowed_actions: &permitted,
+        allowed_actions: &actions,
         may_enable: account.is_permitted(&ENABLE),
         is_last: token.is_usable() && account.tokens.iter().filter(|other| other.is_usable()).count() == 1,
         may_add: !portal.enrollable_types().is_empty(),
         error: problem.as_ref(),
     };
-    let content = match call.params.text("ask").filter(|action_name| permitted.contains(action_name)) {
+    let content = match call.params.text("ask").filter(|action_name| actions.contains(action_name)) {
         Some(action_name @ ("delete" | "unassign" | "disable")) => {
-            portal.require_fresh_factor()?;
+            portal.require_recent_mfa()?;
             page.confirmation(portal.viewer(), action_name)
         }
         _ => page.render(portal.viewer()),

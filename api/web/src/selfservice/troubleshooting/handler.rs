@@ -51,7 +51,7 @@ pub(crate) async fn new_phone(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
     let phones = portal.replaceable_app_tokens(&call);
     require(!phones.is_empty())?;
-    Ok(portal.page(&call, &view::new_phone(portal.viewer(), &phones)))
+    Ok(portal.page(&call, &view::new_phone_page(portal.viewer(), &phones)))
 }
 
 /// `ANY /selfservice/refused`.
@@ -76,7 +76,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     let content = view::resync(
         portal.viewer(),
         &portal.token_cards(&call, &can_drift),
-        second_factor::handler::common_digits(&tokens),
+        second_factor::handler::common_otp_length(&tokens),
         is_submitted.then_some(&FormError::ResyncFailed),
     );
     Ok(portal.page(&call, &content).outcome(if call.page_request.is_post {
@@ -90,7 +90,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn pin(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
     require(portal.account.pin_rule.is_some())?;
-    portal.require_fresh_factor()?;
+    portal.require_recent_mfa()?;
     let [pin, confirmation] = ["pin", "again"].map(|name| call.params.take_secret(name).unwrap_or_default());
     let problem = match form_action(&call).as_str() {
         "pin" if pin != confirmation => Some(FormError::PinMismatch),

@@ -37,7 +37,7 @@ pub(crate) fn lost_phone_page(viewer: Viewer<'_>, methods: &[TokenCard]) -> Port
     )
 }
 
-pub(crate) fn new_phone(viewer: Viewer<'_>, phones: &[TokenCard]) -> PortalPage {
+pub(crate) fn new_phone_page(viewer: Viewer<'_>, phones: &[TokenCard]) -> PortalPage {
     let verb = viewer.say("Replace", "Ersetzen");
     let replace = |method: &TokenCard| {
         viewer.form(

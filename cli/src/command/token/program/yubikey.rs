@@ -107,7 +107,7 @@ impl ProgramYubikeys {
         }
         match &self.prefix {
             Some(_) if self.mode != Mode::Aes => usage_error("--prefix requires --mode aes"),
-            Some(prefix) if !is_prefix(prefix) => usage_error(
+            Some(prefix) if !is_valid_prefix(prefix) => usage_error(
                 "--prefix must be an even number of modhex characters (cbdefghijklnrtuv), at most 32",
             ),
             Some(_) | None => Ok(()),
@@ -140,16 +140,16 @@ impl ProgramYubikeys {
 
     fn plan(&self, key: u32) -> anyhow::Result<Plan> {
         let mut plan = match self.mode {
-            Mode::Oath => self.oath(key)?,
-            Mode::Aes => self.aes(key)?,
-            Mode::Static => self.static_password(key)?,
+            Mode::Oath => self.plan_oath(key)?,
+            Mode::Aes => self.plan_aes(key)?,
+            Mode::Static => self.plan_static(key)?,
         };
         let realm = self.realm.as_ref();
         plan.token.user = realm.map(|realm| UserRef { realm: Some(realm.clone()), ..UserRef::new("") });
         Ok(plan)
     }
 
-    fn oath(&self, key: u32) -> anyhow::Result<Plan> {
+    fn plan_oath(&self, key: u32) -> anyhow::Result<Plan> {
         let (slot, digits) = (self.slot.to_string(), self.digits.to_string());
         let seed = random::<20>()?;
         let secret = base32(&*seed);
@@ -173,23 +173,24 @@ impl ProgramYubikeys {
 
     /// Plans a Yubico OTP slot. `ykman` generates the AES key, which is the only way to keep it off the
     /// command line.
-    fn aes(&self, key: u32) -> anyhow::Result<Plan> {
+    fn plan_aes(&self, key: u32) -> anyhow::Result<Plan> {
         let slot = self.slot.to_string();
         let (seed, private) = (hex(&*random::<16>()?), hex(&*random::<6>()?));
         let prefix = self.prefix.clone().unwrap_or_else(|| serial_to_prefix(key));
         let base_args = to_strings(&["yubiotp", "--public-id", &prefix]);
         let generated = to_strings(&["--generate-private-id", "--generate-key", "--force", &slot]);
-        let explicit = to_strings(&["--private-id", &private, "--key", &seed, "--force", &slot]);
+        let secret_args = to_strings(&["--private-id", &private, "--key", &seed, "--force", &slot]);
         let token = InitRequest {
             otpkey: Some(Secret::new(seed)),
             extra: vec![("public_uid".to_owned(), prefix)],
             ..request("yubikey", "UBAM", key, self.slot)
         };
-        let (printed, arguments) = ([base_args.clone(), explicit].concat(), [base_args, generated].concat());
+        let (printed, arguments) =
+            ([base_args.clone(), secret_args].concat(), [base_args, generated].concat());
         Ok(Plan { token, printed_args: printed, arguments, input: None })
     }
 
-    fn static_password(&self, key: u32) -> anyhow::Result<Plan> {
+    fn plan_static(&self, key: u32) -> anyhow::Result<Plan> {
         let password = to_alphabet(&*random::<32>()?, MODHEX);
         let arguments = to_strings(&["static", "--force", &self.slot.to_string()]);
         let printed = [&arguments[..], &to_strings(&[&password])[..]].concat();
@@ -231,7 +232,7 @@ fn serial_to_prefix(key: u32) -> String {
     to_alphabet(&nibbles, MODHEX)
 }
 
-fn is_prefix(text: &str) -> bool {
+fn is_valid_prefix(text: &str) -> bool {
     text.len().is_multiple_of(2) && text.len() <= PREFIX_MAX && text.chars().all(|c| MODHEX.contains(c))
 }
 
@@ -258,7 +259,11 @@ mod tests {
     #[test]
     fn the_prefix_encodes_the_serial_number() {
         assert_eq!(serial_to_prefix(1_382_015), "ebeeejedecebeg");
-        assert!(is_prefix("ecebeeejedecebeg") && !is_prefix("ecebeeejedecebe") && !is_prefix("abcd"));
+        assert!(
+            is_valid_prefix("ecebeeejedecebeg")
+                && !is_valid_prefix("ecebeeejedecebe")
+                && !is_valid_prefix("abcd")
+        );
     }
 
     /// The output format of ykman 4 and 5.

@@ -12,7 +12,7 @@ use super::super::super::Definition;
 use super::*;
 use crate::test_servers::clock::Clock;
 use crate::test_servers::gateway::{FaultyProxy, NO_FAULTS, ResponseFaults};
-use crate::test_servers::slapd::{SERVICE, Slapd, parameters};
+use crate::test_servers::slapd::{SERVICE_ACCOUNT, Slapd, parameters};
 use crate::test_servers::support::{keyring, resolver};
 
 /// Timeout for connecting and binding when a resolver has a single server.
@@ -37,8 +37,8 @@ async fn bind_with_clock(
     time: Duration,
 ) -> Result<Endpoint, String> {
     let current = Cell::default();
-    let runs = || current.get() != Some(local(slapd.port));
-    clock.run_while(runs, bind_tracking_address(connector, addresses, time, &current)).await
+    let should_tick = || current.get() != Some(local(slapd.port));
+    clock.run_while(should_tick, bind_tracking_address(connector, addresses, time, &current)).await
 }
 
 /// Like [`bind`], but stores the most recently tried address in `current` until an attempt finishes.
@@ -49,8 +49,8 @@ async fn bind_tracking_address(
     current: &Cell<Option<SocketAddr>>,
 ) -> Result<Endpoint, String> {
     let server = Server::parse("ldap://corp.example").unwrap();
-    let password = SecretText::from(SERVICE.1);
-    let login = BindCredentials { dn: SERVICE.0, password: &password };
+    let password = SecretText::from(SERVICE_ACCOUNT.1);
+    let login = BindCredentials { dn: SERVICE_ACCOUNT.0, password: &password };
     let attempt = |stream: TcpStream| {
         current.set(stream.peer_addr().ok());
         connector.bind_on_stream(stream, &server, login).inspect(|_| current.set(None))
@@ -107,14 +107,14 @@ fn parses_server_uris() {
 async fn every_address_is_tried() {
     let slapd = Slapd::start(0, 1, false);
     let good = local(slapd.port);
-    let ten = join_all((0..10).map(|_| blackhole_address())).await;
-    let many = [&*ten, &[good]].concat();
-    let (dead, unresponsive, refused) = (ten[0], unresponsive_address().await, local(free_ports(1)));
+    let blackholes = join_all((0..10).map(|_| blackhole_address())).await;
+    let long_list = [&*blackholes, &[good]].concat();
+    let (dead, unresponsive, refused) = (blackholes[0], unresponsive_address().await, local(free_ports(1)));
     let clock = Clock::stop();
     for (addresses, time) in [
-        (&*many, CONNECT_TIMEOUT),
+        (&*long_list, CONNECT_TIMEOUT),
         // With two servers configured, each gets half the timeout.
-        (&many, CONNECT_TIMEOUT / 2),
+        (&long_list, CONNECT_TIMEOUT / 2),
         (&[dead, good], CONNECT_TIMEOUT),
         (&[unresponsive, good], CONNECT_TIMEOUT),
         (&[refused, good], CONNECT_TIMEOUT),
@@ -136,10 +136,10 @@ async fn every_address_is_tried() {
 async fn refused_address_does_not_shorten_timeout_of_slow_address() {
     let clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let answers = ResponseFaults { delay: Duration::from_millis(1500), ..NO_FAULTS };
-    let proxy = FaultyProxy::with_faults(slapd.port, answers).await;
+    let faults = ResponseFaults { delay: Duration::from_millis(1500), ..NO_FAULTS };
+    let proxy = FaultyProxy::with_faults(slapd.port, faults).await;
     let slow = proxy.address;
-    let equally_slow = FaultyProxy::with_faults(slapd.port, answers).await.address;
+    let equally_slow = FaultyProxy::with_faults(slapd.port, faults).await.address;
     for addresses in [[local(free_ports(1)), slow], [slow, equally_slow]] {
         let bound = clock
             .skip_while(|| proxy.is_delaying(), bind(&connector(&[]), &addresses, CONNECT_TIMEOUT))

@@ -64,7 +64,7 @@ fn forget_key_1(state: &mut TestState) {
 fn old_key_is_not_needed_after_rotation() {
     let mut state = cluster();
     assert!(check(&mut state, &format!("1234{}", OTPS[0])));
-    let signing = signing_key(&state, &state.keyring).unwrap().unwrap();
+    let jwt_key = signing_key(&state, &state.keyring).unwrap().unwrap();
     let before = ClusterKeyUsage::of(&state);
     assert_eq!(before.required_keys().collect::<Vec<_>>(), [KeyId(1)]);
     assert_eq!(before.pins, BTreeMap::from([(KeyId(1), 1)]));
@@ -85,7 +85,7 @@ fn old_key_is_not_needed_after_rotation() {
     forget_key_1(&mut state);
     assert!(check(&mut state, &format!("1234{}", OTPS[2])));
     assert!(!check(&mut state, &format!("1235{}", OTPS[3])), "a wrong PIN");
-    assert_eq!(signing_key(&state, &state.keyring).unwrap().unwrap(), signing);
+    assert_eq!(signing_key(&state, &state.keyring).unwrap().unwrap(), jwt_key);
     let password = SecretText::from("toor");
     assert!(state.run(&AdminLogin { login: "root".to_owned(), password }).unwrap().is_some());
     enroll(&mut state, "T2");

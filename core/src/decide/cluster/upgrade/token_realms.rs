@@ -27,8 +27,7 @@ pub const REALM_ACTIONS: [&str; 5] =
     ["admin/init", "admin/assign", "admin/tokenrealm", "admin/copyTokenUser", "admin/losttoken"];
 
 /// Patterns that match the audit detail of a login that assigned or enrolled a token. `%` is a wildcard.
-pub const ASSIGNING_LOGIN_PATTERNS: [&str; 2] =
-    ["token % was assigned to user %", "%enrolled automatically%"];
+pub const AUTO_ASSIGN_PATTERNS: [&str; 2] = ["token % was assigned to user %", "%enrolled automatically%"];
 
 /// Returns the tokens that are in more than one of their owner's realms. Scans all tokens.
 #[must_use]
@@ -78,8 +77,8 @@ impl RealmEvidence {
     /// Processes the next audit row, oldest first. Rows that say nothing about a token's realm are ignored.
     pub fn add_row(&mut self, row: &AuditRowV1) {
         // A login that enrolls a token is audited as failed, because it only issues a challenge.
-        let is_enrolled = row.action_detail.contains("enrolled automatically");
-        if !row.success && !is_enrolled {
+        let is_enrollment = row.action_detail.contains("enrolled automatically");
+        if !row.success && !is_enrollment {
             return;
         }
         let mut serials = row.serial.split_whitespace().map(Serial::from);
@@ -99,7 +98,7 @@ impl RealmEvidence {
             }
             "admin/init" | "admin/assign" => RealmOrigin::OwnerRealm(RealmName::normalized(&row.realm)),
             // Other logins matter only if they assigned the token.
-            _ if is_enrolled || row.action_detail.contains("was assigned to user") => {
+            _ if is_enrollment || row.action_detail.contains("was assigned to user") => {
                 RealmOrigin::OwnerRealm(RealmName::normalized(&row.realm))
             }
             _ => return,

@@ -113,7 +113,7 @@ fn login_names_resolve_to_user_and_realm() {
 
 /// `ü` is either U+00FC or U+0075 U+0308 (UAX #15). Both forms identify the same user, including in the audit log.
 #[test]
-fn decomposed_letters_name_the_same_user() {
+fn decomposed_unicode_resolves_to_the_same_user() {
     let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
     for stored in [one, two] {
         for typed in [one, two] {

@@ -65,6 +65,6 @@ impl<'a> LoginInput<'a> {
         serial: &Serial,
         token: &TokenV1,
     ) -> Vec<StoredChallenge> {
-        origin::answerable(cx, (self.auth, self.responder), (serial, token), self.transaction)
+        origin::eligible_challenges(cx, (self.auth, self.responder), (serial, token), self.transaction)
     }
 }

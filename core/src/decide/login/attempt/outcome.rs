@@ -22,14 +22,14 @@ use crate::record::{Key, Record, TokenV1};
 impl TokenChecker<'_> {
     pub(super) fn combine_results(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         let mut candidates = std::mem::take(&mut self.candidates);
-        let count_where = |is: fn(&CheckResult) -> bool| {
-            candidates.iter().filter(|candidate| is(&candidate.result)).count()
+        let count_where = |predicate: fn(&CheckResult) -> bool| {
+            candidates.iter().filter(|candidate| predicate(&candidate.result)).count()
         };
         let valid = count_where(|result| matches!(result, CheckResult::Valid { .. }));
         let challenged = count_where(|result| matches!(result, CheckResult::Challenged(_)));
         let failure_scope = FailureScope::of(&candidates);
         if valid == 0 {
-            if let Some(verdict) = Self::complete_confirmed(cx, &candidates) {
+            if let Some(verdict) = Self::finish_approved_push(cx, &candidates) {
                 return Ok(verdict);
             }
             if let Some(verdict) = self.decline(cx, &candidates)? {

@@ -32,7 +32,7 @@ impl TokenChecker<'_> {
             match rules.poll_phone(cx.facts.keyring, &found.record, submitted)? {
                 PhoneStatus::Accepted(data) => return Ok(CheckResult::Confirmed(found, data)),
                 PhoneStatus::Code => {
-                    let proof = Proof::UNCOUNTED;
+                    let proof = Proof::NO_COUNTER;
                     return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found) });
                 }
                 PhoneStatus::WrongCode => return Ok(CheckResult::WrongAnswer),
@@ -44,7 +44,7 @@ impl TokenChecker<'_> {
     }
 
     /// Completes a login that was confirmed on the phone. The token's success was already counted at confirmation.
-    pub(super) fn complete_confirmed(cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Option<Verdict> {
+    pub(super) fn finish_approved_push(cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Option<Verdict> {
         let confirmed = candidates.iter().find_map(|candidate| {
             let CheckResult::Confirmed(found, data) = &candidate.result else { return None };
             Some((candidate, found, data))

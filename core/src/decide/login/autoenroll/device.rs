@@ -47,14 +47,14 @@ pub(super) fn begin(
 ) -> Result<Verdict, Stop> {
     sessions::require_session_support(cx)?;
     let auth = AuthContext::new(cx, source, Some(user));
-    let by_link = source.is_text_only || is_on(cx, &AUTOENROLLMENT_LINK, PolicyTarget::user(user))?;
-    if by_link && let Some(sent) = token_with_valid_link(cx, user)? {
+    let use_link = source.is_text_only || is_on(cx, &AUTOENROLLMENT_LINK, PolicyTarget::user(user))?;
+    if use_link && let Some(sent) = token_with_valid_link(cx, user)? {
         return issue_challenge(cx, auth, sent, LINK_SENT_PROMPT, Vec::new());
     }
     pending::discard(cx, user, &[EnrollmentOrigin::Login, EnrollmentOrigin::Portal])?;
     let serial = super::enroll(cx, user, init, password)?.serial;
     pending::mark_pending(cx, &serial, EnrollmentOrigin::Login, None);
-    if !by_link {
+    if !use_link {
         let EnrolledToken { otpauth_url, detail, .. } = pending::renew(cx, user, &serial)?;
         let message = if otpauth_url.is_some() { SCAN_PROMPT } else { REGISTER_PROMPT };
         let options = detail.into_iter().filter_map(|(name, value)| {
@@ -116,7 +116,8 @@ pub(crate) fn check_enrollment_response(
         return Ok(None);
     }
     let Some(token) = cx.view.token(&serial) else { return Ok(None) };
-    let issued = origin::answerable(cx, (auth, Responder::Client), (&serial, &token), Some(transaction));
+    let issued =
+        origin::eligible_challenges(cx, (auth, Responder::Client), (&serial, &token), Some(transaction));
     let Some(issued) = issued.iter().find(|issued| issued.record.open) else { return Ok(None) };
     if &*issued.record.message == LINK_SENT_PROMPT {
         cx.note_failure(FailureReason::TokenNotSetUp);

@@ -86,14 +86,14 @@ fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -
     // An unparsable policy blocks the sign-in entirely, so it is not an MFA gap.
     let matches = policies.select(&lookup, &subject, &mut OwnResolverOnly).ok()?;
     let specificity = |found: &Match<'_>| (found.user, found.realm);
-    let (on, off): (Vec<Match<'_>>, Vec<Match<'_>>) =
+    let (on, exemptions): (Vec<Match<'_>>, Vec<Match<'_>>) =
         matches.into_iter().partition(|found| value(found.policy, &MFA_LOGIN) == Some(true));
     let Some(required) = on.iter().filter(|found| is_unconditional(found.policy)).map(specificity).max()
     else {
         return Some(MfaGap::NoPolicy);
     };
-    let overriding = off.iter().find(|found| specificity(found) >= required)?;
-    Some(MfaGap::OverriddenBy(overriding.policy.name.clone()))
+    let exemption = exemptions.iter().find(|found| specificity(found) >= required)?;
+    Some(MfaGap::OverriddenBy(exemption.policy.name.clone()))
 }
 
 fn has_token(cx: &mut Context<'_>, resolver: &ResolverSpec, user: &UserEntry) -> bool {

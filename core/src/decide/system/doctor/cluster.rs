@@ -10,8 +10,8 @@ use crate::time::UnixMillis;
 /// Certificates that expire within this many days are reported.
 pub const EXPIRY_WARNING_DAYS: i64 = 30;
 /// A backup older than this is reported.
-pub const BACKUP_DAYS_MAX: u64 = 7;
-const DAY_SECONDS: u64 = 86_400;
+pub const BACKUP_AGE_DAYS_MAX: u64 = 7;
+const SECONDS_PER_DAY: u64 = 86_400;
 
 /// Expiry times of a node's certificates. A field is `None` if the certificate is absent or not reported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -48,7 +48,10 @@ pub struct ClusterFacts {
 pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
     let mut findings: Vec<Finding> = plain_http(&cluster.nodes).into_iter().collect();
     findings.extend(expiring_certificates(cluster));
-    if cluster.last_backup.is_none_or(|at| at.plus_seconds(BACKUP_DAYS_MAX * DAY_SECONDS) < cluster.now) {
+    if cluster
+        .last_backup
+        .is_none_or(|at| at.plus_seconds(BACKUP_AGE_DAYS_MAX * SECONDS_PER_DAY) < cluster.now)
+    {
         findings.push(Finding::NoRecentBackup(cluster.last_backup));
     }
     let mut unreachable: Vec<&NodeFacts> = cluster.nodes.iter().filter(|node| !node.is_reachable).collect();
@@ -97,7 +100,7 @@ fn expiring_certificates(cluster: &ClusterFacts) -> impl Iterator<Item = Finding
     }
     groups.into_iter().filter_map(|((certificate, expires_at), nodes)| {
         let seconds = i128::from(expires_at.seconds()) - i128::from(cluster.now.seconds());
-        let days_left = i64::try_from(seconds.div_euclid(DAY_SECONDS.into())).ok()?;
+        let days_left = i64::try_from(seconds.div_euclid(SECONDS_PER_DAY.into())).ok()?;
         let finding = Finding::CertificateExpiry { certificate, nodes, expires_at, days_left };
         (days_left < EXPIRY_WARNING_DAYS).then_some(finding)
     })

@@ -214,7 +214,7 @@ impl Finding {
             | Self::UnsignedRadius(_)
             | Self::UnlimitedPairing(_) => true,
             Self::Policy { risk, shared, .. } => risk.is_serious() || shared.is_some(),
-            Self::SafeDefaultOff { is_relevant: matters, .. } => *matters,
+            Self::SafeDefaultOff { is_relevant: relevant, .. } => *relevant,
             Self::PlainHttp { is_loopback, .. } => !*is_loopback,
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
             Self::AdminsUnchecked(_)
@@ -233,7 +233,7 @@ impl PolicyRisk {
     const fn is_serious(&self) -> bool {
         match self {
             Self::PassOnNoToken | Self::AutoassignmentWithoutPassword | Self::StaticEnrollment => true,
-            Self::Passthru { lists_logins: names_logins } => !*names_logins,
+            Self::Passthru { lists_logins: has_login_list } => !*has_login_list,
             Self::FreshFactorOff { has_mfa_login } => !*has_mfa_login,
             Self::Autoenrollment
             | Self::SelfservicePassOnNoToken

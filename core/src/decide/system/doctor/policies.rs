@@ -61,13 +61,13 @@ pub(super) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
 pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let policies = &configuration.policies;
-    let mfa_logins: Vec<&Policy> =
+    let mfa_policies: Vec<&Policy> =
         active(policies).filter(|policy| is_on(policy, &selfservice::MFA_LOGIN)).collect();
     for policy in active(policies) {
         let Ok(items) = policy.items() else { continue };
         let mut risks = login_risks(policy, items);
         if policy.scope == Some(Scope::Selfservice) {
-            let has_mfa_login = mfa_logins.iter().any(|mfa_login| covers(mfa_login, policy));
+            let has_mfa_login = mfa_policies.iter().any(|mfa_login| covers(mfa_login, policy));
             risks.extend(selfservice_risks(policies, policy, items, has_mfa_login));
         }
         findings.extend(risks.into_iter().map(|(risk, actions)| Finding::Policy {
@@ -86,11 +86,11 @@ fn login_risks(policy: &Policy, items: &ActionMap) -> Vec<RiskyActions<'static>>
     let passthru = authentication::PASSTHRU.name;
     // This action needs no value, so the wildcard action `*` also enables it.
     if policy.scope == Some(Scope::Authentication) && policy.grants(passthru) {
-        let names_logins =
+        let has_login_list =
             policy.user().is_ok_and(|users| matches!(users.coverage(), UserCoverage::Logins(_)));
         let named = items.get(passthru).map(|_| passthru);
         let actions = items.has_wildcard().then_some("*").into_iter().chain(named).collect();
-        risks.push((PolicyRisk::Passthru { lists_logins: names_logins }, actions));
+        risks.push((PolicyRisk::Passthru { lists_logins: has_login_list }, actions));
     }
     for (action, risk) in [
         (&authentication::PASS_ON_NO_TOKEN, PolicyRisk::PassOnNoToken),
@@ -177,7 +177,7 @@ fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<Sha
 /// Reports secure defaults that are disabled in this cluster.
 pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Configuration) -> Vec<Finding> {
     let has_passkeys = active(policies).any(|policy| value(policy, &enrollment::FIDO2_RP_ID).is_some());
-    let has_general_otppin = active(policies).any(|policy| {
+    let has_global_otppin = active(policies).any(|policy| {
         value(policy, &authentication::OTPPIN).is_some()
             && policy.realm().specificity(ADMIN_REALM) == Some(Specificity::Wildcard)
     });
@@ -185,7 +185,7 @@ pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Config
     [
         (SafeDefault::UserserviceFactor, settings.userservice_needs_factor(), has_selfservice),
         (SafeDefault::PasskeyOrigins, settings.restricts_passkey_origins(), has_passkeys),
-        (SafeDefault::AdminTokenPin, settings.admins_use_token_pin(), has_general_otppin),
+        (SafeDefault::AdminTokenPin, settings.admins_use_token_pin(), has_global_otppin),
     ]
     .into_iter()
     .filter(|(_, is_on, _)| !is_on)

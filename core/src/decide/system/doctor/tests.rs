@@ -203,12 +203,12 @@ fn the_suggested_policy_does_not_replace_an_existing_one() {
 
 #[test]
 fn override_must_be_at_least_as_specific() {
-    let off = || policy("authentication", "mfa_login=false");
+    let mfa_off = || policy("authentication", "mfa_login=false");
     for (exception, expected) in [
-        (off(), ""),
-        (PolicyV1 { user: "root".into(), ..off() }, "admin_mfa_overridden!"),
+        (mfa_off(), ""),
+        (PolicyV1 { user: "root".into(), ..mfa_off() }, "admin_mfa_overridden!"),
         (
-            PolicyV1 { realm: ADMIN_REALM.into(), client: "10.0.0.0/8".into(), ..off() },
+            PolicyV1 { realm: ADMIN_REALM.into(), client: "10.0.0.0/8".into(), ..mfa_off() },
             "admin_mfa_overridden!",
         ),
     ] {

@@ -4,9 +4,9 @@ use std::ops::ControlFlow;
 
 use super::finding::{Finding, Tokens};
 use crate::decide::tokens::verify_enrollment::is_unverified;
-use crate::record::{Key, PAIRING, Record, TokenInfo, TokenType, TokenV1};
+use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1};
 use crate::state::StateRead;
-use crate::token::phone::pairing::PAIRING_UNTIL;
+use crate::token::phone::pairing::PAIRING_EXPIRY_KEY;
 use crate::token::push;
 use crate::token_info;
 
@@ -27,9 +27,9 @@ pub(super) fn is_second_factor(token: &TokenV1) -> bool {
 
 /// Returns true if a `qr` or `push` token from an earlier version awaits pairing with LinOTP's app with no deadline.
 fn pairing_never_expires(info: &TokenInfo) -> bool {
-    matches!(token_info::text(info, PAIRING), Some("pairing_url_sent" | "unpaired"))
+    matches!(token_info::text(info, PAIRING_STATE_KEY), Some("pairing_url_sent" | "unpaired"))
         && !push::uses_privacyidea_app(info)
-        && !info.contains_key(PAIRING_UNTIL)
+        && !info.contains_key(PAIRING_EXPIRY_KEY)
 }
 
 /// Scans all tokens. `include_serials` must be false unless the caller may list tokens, because the serial is the only

@@ -30,8 +30,8 @@ pub enum PolicyUpdateOutcome {
 }
 
 /// Returns true if the texts are equal apart from line endings, which browsers rewrite.
-fn eq_ignoring_line_endings(one: &str, other: &str) -> bool {
-    one.replace("\r\n", "\n") == other.replace("\r\n", "\n")
+fn eq_ignoring_line_endings(left: &str, right: &str) -> bool {
+    left.replace("\r\n", "\n") == right.replace("\r\n", "\n")
 }
 
 impl Request for UpdatePolicy {
@@ -77,10 +77,10 @@ fn check_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
     if !after.is_empty() {
         return Ok(());
     }
-    let affected =
+    let admin_names =
         if before.unrestricted { "every administrator".to_owned() } else { before.names().join(", ") };
     Err(Refusal::Other(format!(
-        "no administrator would be able to change policies; currently allowed: {affected}"
+        "no administrator would be able to change policies; currently allowed: {admin_names}"
     ))
     .into())
 }

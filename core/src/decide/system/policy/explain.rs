@@ -15,7 +15,7 @@ use crate::policy::query::{Applicability, Lookup, Precedence};
 use crate::policy::validate::normalize_policy;
 use crate::policy::{Policy, PolicyChanges, Scope, Subject, import_export};
 use crate::user::PolicyName;
-use crate::user_input::composed;
+use crate::user_input::to_nfc;
 
 /// Evaluates the policies for a hypothetical request at the current time. Empty parameters are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -81,11 +81,11 @@ impl Request for ExplainPolicy {
         let address = parse_client(self.client.as_deref().unwrap_or_default().trim())?;
         if let Some(file) = non_empty(self.draft.as_deref()) {
             require(cx, &WRITE)?;
-            let hypothetical = cx.view.configuration().with_policy_changes(&parse_drafts(file)?);
-            cx.view.override_configuration(Arc::new(hypothetical));
+            let draft_config = cx.view.configuration().with_policy_changes(&parse_drafts(file)?);
+            cx.view.override_configuration(Arc::new(draft_config));
         }
         let realm = non_empty(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
-        let user = composed(self.user.as_deref().unwrap_or_default().trim()).into_owned();
+        let user = to_nfc(self.user.as_deref().unwrap_or_default().trim()).into_owned();
         let params = UserParams { user, realm: realm.clone(), res_conf: None };
         let is_user_scope = !scope.applies_to_administrators();
         let known = if is_user_scope { identify(cx, &params)? } else { UserResolution::NoUser };

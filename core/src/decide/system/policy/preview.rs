@@ -103,17 +103,17 @@ impl Request for PreviewPolicy {
         }
         preview.impact =
             policy.scope.filter(|scope| is_user_scope(*scope)).map(|_| estimate_impact(cx, &policy));
-        let hypothetical = configuration.with_policy_changes(&[(name, Some(policy.clone()))].into());
+        let draft_config = configuration.with_policy_changes(&[(name, Some(policy.clone()))].into());
         let is_system = |policy: &Arc<Policy>| policy.scope == Some(Scope::System);
         let affects_writers = is_system(&policy) || stored.as_ref().is_some_and(is_system);
         let preview_user = PreviewUser::find(cx, self, &policy)?;
         let actions = actions(&policy);
         let before = preview_user.values(cx, &policy, &actions)?;
-        cx.view.override_configuration(Arc::new(hypothetical));
+        cx.view.override_configuration(Arc::new(draft_config));
         let after = preview_user.values(cx, &policy, &actions)?;
         for ((action, before), after) in actions.into_iter().zip(before).zip(after) {
-            let explained = preview_user.explain(cx, &policy, &action)?;
-            preview.effects.push(ActionEffect { action, before, after, explanations: explained });
+            let reasons = preview_user.explain(cx, &policy, &action)?;
+            preview.effects.push(ActionEffect { action, before, after, explanations: reasons });
         }
         if affects_writers {
             preview.writers = Some(writers(cx)?);
@@ -291,14 +291,14 @@ fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
 }
 
 fn affects_tokenless_users(policy: &Policy) -> bool {
-    let without_token = [
+    let actions = [
         login::PASSTHRU.name,
         login::PASS_ON_NO_TOKEN.name,
         login::FORWARD_SERVER.name,
         login::FORWARD_ON_NO_TOKEN.name,
     ];
     let has = |name: &str| policy.items().is_ok_and(|items| items.get(name).is_some());
-    policy.scope != Some(Scope::Authentication) || without_token.into_iter().any(has)
+    policy.scope != Some(Scope::Authentication) || actions.into_iter().any(has)
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::Key;
-use crate::user_input::composed;
+use crate::user_input::to_nfc;
 
 /// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -90,7 +90,7 @@ impl GetPolicy {
         let has_action = |policy: &Policy, action: &str| {
             policy.items().is_ok_and(|items| items.get(action).is_some() || items.has_wildcard())
         };
-        let mut found: Vec<(Arc<Policy>, Option<Specificity>)> = Vec::new();
+        let mut ranked: Vec<(Arc<Policy>, Option<Specificity>)> = Vec::new();
         for policy in configuration.policies.iter() {
             let rank = realm.as_deref().map(|realm| policy.realm().specificity(realm));
             let passes = (self.inactive || policy.fields.active)
@@ -99,11 +99,11 @@ impl GetPolicy {
                 && action.is_none_or(|action| has_action(policy, action))
                 && rank != Some(None);
             if passes {
-                found.push((policy.clone(), rank.flatten()));
+                ranked.push((policy.clone(), rank.flatten()));
             }
         }
-        let most_specific = found.iter().map(|(_, rank)| *rank).max().flatten();
-        let matching = found.into_iter().filter(|(_, rank)| *rank == most_specific).map(|(policy, _)| policy);
+        let max_rank = ranked.iter().map(|(_, rank)| *rank).max().flatten();
+        let matching = ranked.into_iter().filter(|(_, rank)| *rank == max_rank).map(|(policy, _)| policy);
         let user = non_empty(self.user.as_deref()).map(str::trim);
         matching.filter(|policy| user.is_none_or(|user| lists_user(&policy.fields.user, user))).collect()
     }
@@ -111,7 +111,7 @@ impl GetPolicy {
 
 /// Returns true if a policy's user field contains exactly `user` or `*`.
 fn lists_user(column: &str, user: &str) -> bool {
-    let (column, user) = (composed(column), composed(user));
+    let (column, user) = (to_nfc(column), to_nfc(user));
     column.split(',').any(|part| part == user || part == "*")
 }
 
@@ -190,8 +190,7 @@ impl Request for CheckPolicy {
         let scope = required(&self.scope, "scope")?;
         let action = required(&self.action, "action")?;
         let address = parse_client(required(&self.client, "client")?.trim())?;
-        let scope =
-            Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("unknown scope '{scope}'")))?;
+        let scope = Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("unknown scope '{scope}'")))?;
         let configuration = cx.view.configuration();
         cx.audit.success = true;
         let is_permission_scope = matches!(scope, Scope::Admin | Scope::System);
@@ -207,7 +206,7 @@ impl Request for CheckPolicy {
             selection: Precedence::Strict,
             all_conditions: is_permission_scope,
         };
-        let user = composed(user.trim()).into_owned();
+        let user = to_nfc(user.trim()).into_owned();
         let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
         let known = if is_permission_scope { UserResolution::NoUser } else { identify(cx, &params)? };
         let subject_user = identity(&params.user, realm, SubjectUser::of(cx, &known, &params.user));

@@ -59,10 +59,10 @@ pub(super) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     let has_others = realm.is_some_and(|realm| realm.resolvers.iter().any(|spec| !is_local_admins(spec)));
     if has_others {
         let is_local = |name: &str| logins.iter().any(|login| login.as_str() == name.trim());
-        let granting = configuration.policies.iter().filter(|policy| {
+        let write_policies = configuration.policies.iter().filter(|policy| {
             policy.fields.active && policy.scope == Some(Scope::System) && policy.grants(WRITE.name)
         });
-        let columns = granting.map(|policy| &policy.fields.user);
+        let columns = write_policies.map(|policy| &policy.fields.user);
         writers.external = columns.filter(|users| !users.split(',').all(is_local)).cloned().collect();
     }
     Ok(writers)

@@ -124,14 +124,14 @@ mod tests {
     use crate::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig};
     use crate::test_state::TestState;
 
-    const HTTP: &str = "smsprovider.HttpSMSProvider.HttpSMSProvider";
-    const MAIL: &str = "linotp.provider.emailprovider.SMTPEmailProvider";
+    const HTTP_CLASS: &str = "smsprovider.HttpSMSProvider.HttpSMSProvider";
+    const SMTP_CLASS: &str = "linotp.provider.emailprovider.SMTPEmailProvider";
 
     /// Returns a state with the default provider classes.
     fn default_state() -> TestState {
         let mut state = TestState::new();
-        state.set("SMSProvider", HTTP);
-        state.set("EmailProvider", MAIL);
+        state.set("SMSProvider", HTTP_CLASS);
+        state.set("EmailProvider", SMTP_CLASS);
         state
     }
 
@@ -157,9 +157,10 @@ mod tests {
 
     #[test]
     fn legacy_config_creates_imported_default() {
-        for (channel, key, class) in
-            [(Channel::Sms, "SMSProviderConfig", HTTP), (Channel::Email, "linotp.EmailProviderConfig", MAIL)]
-        {
+        for (channel, key, class) in [
+            (Channel::Sms, "SMSProviderConfig", HTTP_CLASS),
+            (Channel::Email, "linotp.EmailProviderConfig", SMTP_CLASS),
+        ] {
             let mut state = default_state();
             assert_eq!(provider(&mut state, channel), None);
             let reply = set(&mut state, &[(key, r#"{"PASSWORD":"hunter2"}"#)]);
@@ -172,12 +173,12 @@ mod tests {
                 is_default: true,
             };
             assert_eq!(provider(&mut state, channel), Some(expected));
-            let returned = get(&mut state, key).unwrap();
-            assert!(returned.bytes().all(|byte| byte == b':' || byte.is_ascii_hexdigit()), "{returned}");
+            let actual = get(&mut state, key).unwrap();
+            assert!(actual.bytes().all(|byte| byte == b':' || byte.is_ascii_hexdigit()), "{actual}");
             assert_eq!(get(&mut state, &format!("{}.imported_default", channel.config_key())), None);
-            for repeated in [returned.as_str(), ""] {
+            for repeated in [actual.as_str(), ""] {
                 set(&mut state, &[(key, repeated)]).unwrap();
-                assert_eq!(get(&mut state, key).as_ref(), Some(&returned));
+                assert_eq!(get(&mut state, key).as_ref(), Some(&actual));
             }
             assert_eq!(delete(&mut state, key), Ok(key.to_owned()));
             assert_eq!((provider(&mut state, channel), get(&mut state, key)), (None, None));
@@ -189,20 +190,20 @@ mod tests {
     #[test]
     fn class_and_config_can_be_set_in_any_order() {
         let (class, config) = (("SMSProvider", "FileSMSProvider"), ("SMSProviderConfig", r#"{"file":"/f"}"#));
-        let prefixed = ("linotp.SMSProvider", "FileSMSProvider");
-        let orders: [&[&[(&str, &str)]]; 4] =
-            [&[&[class], &[config]], &[&[config], &[class]], &[&[class, config]], &[&[prefixed, config]]];
+        let prefixed_entry = ("linotp.SMSProvider", "FileSMSProvider");
+        let orders: [&[&[(&str, &str)]]; 4] = [
+            &[&[class], &[config]],
+            &[&[config], &[class]],
+            &[&[class, config]],
+            &[&[prefixed_entry, config]],
+        ];
         for order in orders {
             let mut state = default_state();
             for entries in order {
                 set(&mut state, entries).unwrap();
             }
-            let returned = provider(&mut state, Channel::Sms).unwrap();
-            assert_eq!(
-                (&*returned.class, returned.config.as_deref()),
-                (class.1, Some(config.1)),
-                "{order:?}"
-            );
+            let actual = provider(&mut state, Channel::Sms).unwrap();
+            assert_eq!((&*actual.class, actual.config.as_deref()), (class.1, Some(config.1)), "{order:?}");
             assert_eq!(get(&mut state, "SMSProvider").as_deref(), Some(class.1), "{order:?}");
         }
     }
@@ -220,7 +221,7 @@ mod tests {
         state.run(&request).unwrap();
         assert_eq!(get(&mut state, "SMSProvider").as_deref(), Some("RestSMSProvider"));
         assert!(get(&mut state, "SMSProviderConfig").is_some());
-        for entry in [("SMSProvider", HTTP), ("SMSProviderConfig", "{}")] {
+        for entry in [("SMSProvider", HTTP_CLASS), ("SMSProviderConfig", "{}")] {
             assert!(set(&mut state, &[entry]).unwrap_err().to_string().contains("managed"), "{entry:?}");
         }
         assert!(delete(&mut state, "SMSProviderConfig").unwrap_err().to_string().contains("managed"));
@@ -229,7 +230,8 @@ mod tests {
     #[test]
     fn rejects_invalid_definition() {
         let mut state = default_state();
-        for entry in [("SMSProvider", "os.system"), ("SMSProviderConfig", "hunter2"), ("EmailProvider", HTTP)]
+        for entry in
+            [("SMSProvider", "os.system"), ("SMSProviderConfig", "hunter2"), ("EmailProvider", HTTP_CLASS)]
         {
             let refusal = set(&mut state, &[entry]).unwrap_err();
             assert!(matches!(refusal, Refusal::InvalidParameter { .. }), "{entry:?}: {refusal}");

@@ -92,7 +92,7 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn listing_matches_linotps_flat_table() {
+    fn listing_matches_linotp_format() {
         let mut state = TestState::with_users();
         state.add_realm("both", &["guests", "staff"]);
         let request = SetResolver {

@@ -69,7 +69,7 @@ fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>)
     let identified = identify(cx, params)?;
     // Check permissions first, so that errors do not reveal which users exist in other realms.
     for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign, &admin::ASSIGN)] {
-        if !granted.has_user(cx, params, &identified) {
+        if !granted.covers_user(cx, params, &identified) {
             return Err(user_access_denied(action, params));
         }
     }

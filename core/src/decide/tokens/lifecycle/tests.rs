@@ -93,10 +93,10 @@ fn enable_and_disable_count_the_selected_tokens() {
     for (serial, user, disabled, enabled) in table {
         let mut state = state();
         let selection = selection(serial, user);
-        let off = SetActive { selection: selection.clone(), active: false };
-        assert_eq!(state.run(&off), disabled, "disable {serial} {user}");
+        let disable = SetActive { selection: selection.clone(), active: false };
+        assert_eq!(state.run(&disable), disabled, "disable {serial} {user}");
         // Repeating the request gives the same count, because already disabled tokens are included.
-        assert_eq!(state.run(&off), disabled, "disable {serial} {user}");
+        assert_eq!(state.run(&disable), disabled, "disable {serial} {user}");
         assert_eq!(state.run(&SetActive { selection, active: true }), enabled, "enable {serial} {user}");
     }
     let mut state = state();

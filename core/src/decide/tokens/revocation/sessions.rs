@@ -45,7 +45,7 @@ pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScop
     for owner in users {
         for (key, session) in sessions_of(cx, owner, users.len() <= PRECONDITIONS_MAX) {
             let is_link = session.stage == SessionStage::Invited;
-            let is_kept = |serial: &Serial| {
+            let is_exempt = |serial: &Serial| {
                 own_token.as_ref() == Some(serial)
                     || cx
                         .view
@@ -55,7 +55,7 @@ pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScop
             if own_session.as_ref() == Some(&key)
                 || (is_link
                     && links == LinkScope::UserCreated
-                    && session.setting_up.as_ref().is_some_and(is_kept))
+                    && session.setting_up.as_ref().is_some_and(is_exempt))
             {
                 continue;
             }
@@ -73,9 +73,9 @@ pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScop
     ended
 }
 
-fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(Key, Arc<SessionV1>)> {
+fn sessions_of(cx: &mut Context<'_>, owner: &Owner, track_reads: bool) -> Vec<(Key, Arc<SessionV1>)> {
     let has_sessions = || cx.view.unrecorded().index_len(&IndexKey::SessionsOfOwner(owner.clone())) > 0;
-    if is_recorded || has_sessions() { list_by_owner(cx, owner) } else { Vec::new() }
+    if track_reads || has_sessions() { list_by_owner(cx, owner) } else { Vec::new() }
 }
 
 /// Removes the pending tokens that the user started. An attacker may know their seeds, and enabling all of the user's
@@ -98,7 +98,7 @@ fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, excep
 }
 
 /// Revokes the links to a pending token and detaches it from the sessions that are setting it up.
-pub(super) fn withdraw_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
+pub(super) fn revoke_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let Some(owner) = &token.owner else { return };
     for (key, session) in list_by_owner(cx, owner) {
         if session.setting_up.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key) {

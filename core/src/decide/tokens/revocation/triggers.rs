@@ -1,6 +1,6 @@
 //! Determines which changes revoke a token.
 
-use super::is_finished;
+use super::is_enrolled;
 use crate::context::Context;
 use crate::decide::directory::user::realms_of;
 use crate::record::{CREDENTIAL_ID, TokenV1};
@@ -38,14 +38,14 @@ pub(super) fn revocation_kind(
     before: &TokenV1,
     after: Option<&TokenV1>,
 ) -> Option<RevocationKind> {
-    if !before.active && !is_finished(before) {
+    if !before.active && !is_enrolled(before) {
         return None;
     }
     let Some(after) = after else { return Some(RevocationKind::Device) };
     let is_replaced = |key: &str| before.info.get(key).is_some_and(|old| after.info.get(key) != Some(old));
     // Ignore unfinished tokens, because enrollment steps also change secrets.
-    let has_new_secret = is_finished(before)
-        && (!is_finished(after)
+    let has_new_secret = is_enrolled(before)
+        && (!is_enrolled(after)
             || CREDENTIAL_KEYS.into_iter().any(is_replaced)
             || has_new_seed(cx, serial, before, after));
     if has_new_secret || (before.active && !after.active) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 pub use super::sessions::SignOutSummary;
 use super::sessions::{LinkScope, end};
-use super::{forget_cached_logins, user_aliases};
+use super::{clear_cached_logins, user_aliases};
 use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, queue_key};
 use crate::decide::rights::require_user;
@@ -64,6 +64,6 @@ fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: LinkScope) -> Result<S
     let keys = owners.iter().flat_map(|owner| cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
     let serials =
         keys.filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None }).collect();
-    forget_cached_logins(cx, &serials);
+    clear_cached_logins(cx, &serials);
     Ok(end(cx, &owners, links))
 }

@@ -22,15 +22,15 @@ pub(super) fn add_aliases(
     mut owners: BTreeSet<Owner>,
 ) -> Result<BTreeSet<Owner>, Stop> {
     let configuration = cx.view.configuration();
-    let mut neighbours: BTreeMap<&ResolverSpec, BTreeSet<&ResolverSpec>> = BTreeMap::new();
+    let mut siblings: BTreeMap<&ResolverSpec, BTreeSet<&ResolverSpec>> = BTreeMap::new();
     for realm in configuration.realms.values() {
         for resolver in &realm.resolvers {
-            neighbours.entry(resolver).or_default().extend(&realm.resolvers);
+            siblings.entry(resolver).or_default().extend(&realm.resolvers);
         }
     }
     let mut pairs = Vec::new();
     for owner in &owners {
-        for resolver in neighbours.get(&owner.resolver).into_iter().flatten() {
+        for resolver in siblings.get(&owner.resolver).into_iter().flatten() {
             let other = Owner { resolver: (*resolver).clone(), user_id: owner.user_id.clone() };
             if !owners.contains(&other) && may_have_session(cx, &other, owners.len() <= LOOKUPS_MAX) {
                 pairs.push((owner.clone(), other));
@@ -47,10 +47,10 @@ pub(super) fn add_aliases(
 }
 
 /// Returns true if the owner may have a session. If `is_recorded` is set, the read becomes a precondition.
-fn may_have_session(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> bool {
+fn may_have_session(cx: &mut Context<'_>, owner: &Owner, track_reads: bool) -> bool {
     let index = IndexKey::SessionsOfOwner(owner.clone());
     let has_sessions = cx.view.unrecorded().index_len(&index) > 0;
-    if is_recorded {
+    if track_reads {
         cx.view.depend_on(index);
     }
     has_sessions || may_be_administrator(cx, owner)

@@ -10,28 +10,28 @@ use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of}
 use crate::decision::{Refusal, Stop};
 use crate::record::{OwnerHead, RawStr, TokenHead, TokenType};
 use crate::user::{RealmName, ResolverSpec, Serial};
-use crate::user_input::composed;
+use crate::user_input::to_nfc;
 use crate::wildcard::matches_ignore_case;
 
 /// Placeholder login for an owner who no longer exists. Also accepted as an owner filter.
 pub(crate) const NO_USER_INFO: &str = "/:no user info:/";
 
 /// The realm filter. A token passes if any part matches.
-pub(super) struct RealmFilter(Option<Vec<RealmPart>>);
+pub(super) struct RealmFilter(Option<Vec<RealmTerm>>);
 
-enum RealmPart {
+enum RealmTerm {
     None,
     /// An exact realm name, which is the most common filter.
     Name(String),
     Pattern(String),
 }
 
-impl RealmPart {
+impl RealmTerm {
     fn matches(&self, realm: RawStr<'_>) -> bool {
         match self {
             Self::None => false,
             Self::Name(name) => realm == **name,
-            Self::Pattern(pattern) => shell_match(pattern, realm.as_str()),
+            Self::Pattern(pattern) => glob_match(pattern, realm.as_str()),
         }
     }
 }
@@ -42,9 +42,9 @@ impl RealmFilter {
             return Self(None);
         };
         let part = |part: &str| match part.trim() {
-            "/:no realm:/" | "''" | "\"\"" => RealmPart::None,
-            pattern if pattern.contains(['*', '?']) => RealmPart::Pattern(pattern.to_lowercase()),
-            name => RealmPart::Name(name.to_lowercase()),
+            "/:no realm:/" | "''" | "\"\"" => RealmTerm::None,
+            pattern if pattern.contains(['*', '?']) => RealmTerm::Pattern(pattern.to_lowercase()),
+            name => RealmTerm::Name(name.to_lowercase()),
         };
         Self(Some(text.split(',').map(part).collect()))
     }
@@ -58,8 +58,8 @@ impl RealmFilter {
     }
 
     /// Returns true if any part is a realm name or pattern, as opposed to "no realm".
-    pub(super) fn has_realm_parts(&self) -> bool {
-        self.0.iter().flatten().any(|part| !matches!(part, RealmPart::None))
+    pub(super) fn has_realm_terms(&self) -> bool {
+        self.0.iter().flatten().any(|part| !matches!(part, RealmTerm::None))
     }
 
     /// Returns true if any part matches `realm`.
@@ -70,8 +70,8 @@ impl RealmFilter {
     pub(super) fn passes(&self, token: &TokenHead<'_>) -> bool {
         let Some(parts) = &self.0 else { return true };
         parts.iter().any(|part| match part {
-            RealmPart::None => token.realms.is_empty(),
-            RealmPart::Name(_) | RealmPart::Pattern(_) => {
+            RealmTerm::None => token.realms.is_empty(),
+            RealmTerm::Name(_) | RealmTerm::Pattern(_) => {
                 token.realms.iter().any(|realm| part.matches(*realm))
             }
         })
@@ -79,7 +79,7 @@ impl RealmFilter {
 }
 
 /// Shell-style pattern: `*` matches any text, `?` any one character.
-fn shell_match(pattern: &str, text: &str) -> bool {
+fn glob_match(pattern: &str, text: &str) -> bool {
     let (mut pattern, mut text) = (pattern.chars(), text.chars());
     // The position to backtrack to if the pattern after the last `*` fails to match.
     let mut retry = None;
@@ -169,15 +169,15 @@ impl SubstringSearch {
 }
 
 /// Returns true if `text` contains `part`, ignoring case. `part` must be lower case.
-fn contains_ignore_case(text: RawStr<'_>, part: &str) -> bool {
+fn contains_ignore_case(text: RawStr<'_>, needle: &str) -> bool {
     if !text.as_bytes().is_ascii() {
-        return text.as_str().to_lowercase().contains(part);
+        return text.as_str().to_lowercase().contains(needle);
     }
-    let (text, part) = (text.as_bytes(), part.as_bytes());
-    let Some(first) = part.first() else { return true };
+    let (text, needle) = (text.as_bytes(), needle.as_bytes());
+    let Some(first) = needle.first() else { return true };
     let matches_start =
         |window: &[u8]| window.first().is_some_and(|byte| byte.to_ascii_lowercase() == *first);
-    text.windows(part.len()).any(|window| matches_start(window) && window.eq_ignore_ascii_case(part))
+    text.windows(needle.len()).any(|window| matches_start(window) && window.eq_ignore_ascii_case(needle))
 }
 
 pub(super) enum OwnerFilter {
@@ -195,7 +195,7 @@ impl OwnerFilter {
         Ok(match user {
             "" => Self::Any,
             "/:no user:/" | "/:none:/" | "''" | "\"\"" => Self::Unassigned,
-            _ if user.contains('*') || user == NO_USER_INFO => Self::Pattern(composed(user).into_owned()),
+            _ if user.contains('*') || user == NO_USER_INFO => Self::Pattern(to_nfc(user).into_owned()),
             _ => Self::Serials(user_tokens(cx, params)?),
         })
     }
@@ -208,7 +208,7 @@ impl OwnerFilter {
     }
 
     /// Applies the part of the filter that does not need the owner's name.
-    pub(super) const fn may_pass(&self, token: &TokenHead<'_>) -> bool {
+    pub(super) const fn may_match(&self, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Any | Self::Serials(_) => true,
             Self::Unassigned => token.owner.is_none(),
@@ -298,7 +298,7 @@ mod tests {
             ("**a", "ba", true),
         ];
         for (pattern, text, matches) in table {
-            assert_eq!(shell_match(pattern, text), matches, "{pattern} {text}");
+            assert_eq!(glob_match(pattern, text), matches, "{pattern} {text}");
         }
     }
 

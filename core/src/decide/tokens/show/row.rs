@@ -175,9 +175,9 @@ pub(super) fn rows(
             owners.add(owner.resolver.as_str(), owner.user_id.as_str());
         }
     }
-    let fetched = OwnerNames::look_up(cx, &owners, user_fields, page)?;
+    let fetched_names = OwnerNames::look_up(cx, &owners, user_fields, page)?;
     let name = |owner: &Owner| {
-        let names = if known.has_resolver(&owner.resolver) { known } else { &fetched };
+        let names = if known.has_resolver(&owner.resolver) { known } else { &fetched_names };
         names.get(&owner.resolver, &owner.user_id)
     };
     let row = |listed: &PageToken| row(cx, listed, listed.token.owner.as_ref().and_then(name), user_fields);
@@ -187,11 +187,11 @@ pub(super) fn rows(
 /// Builds one row. If `name` is `None`, the owner is shown as unknown.
 pub(super) fn row(
     cx: &mut Context<'_>,
-    listed: &PageToken,
+    page_token: &PageToken,
     name: Option<&OwnerInfo>,
     user_fields: &[String],
 ) -> TokenRow {
-    let PageToken { serial, created, token } = listed;
+    let PageToken { serial, created, token } = page_token;
     let usage = cx.view.unrecorded().usage(serial);
     let configuration = cx.view.configuration();
     let source = token.owner.as_ref().and_then(|owner| configuration.sources.get(&owner.resolver));

@@ -94,15 +94,15 @@ impl SortBy {
 /// Partially sorts the candidates so that `range` holds the requested page. The input must be ordered by serial.
 pub(super) fn sort_page(
     configuration: &Configuration,
-    found: &mut [Candidate<'_>],
+    candidates: &mut [Candidate<'_>],
     (by, descending): (SortBy, bool),
     range: Range<usize>,
 ) {
     if by == SortBy::Serial {
-        (0..).zip(found.iter_mut()).for_each(|(position, candidate)| candidate.rank = position);
+        (0..).zip(candidates.iter_mut()).for_each(|(position, candidate)| candidate.rank = position);
     } else if matches!(by, SortBy::ResolverId | SortBy::ResolverSpec) {
-        let ranks = resolver_ranks(configuration, found, by);
-        for candidate in found.iter_mut() {
+        let ranks = resolver_ranks(configuration, candidates, by);
+        for candidate in candidates.iter_mut() {
             let owner = candidate.owner.as_ref();
             candidate.rank = owner.and_then(|owner| ranks.get(&owner.resolver)).copied().unwrap_or(0);
         }
@@ -111,19 +111,19 @@ pub(super) fn sort_page(
         let order = a.rank.cmp(&b.rank).then_with(|| a.text.cmp(&b.text)).then(a.created.cmp(&b.created));
         if descending { order.reverse() } else { order }
     };
-    sort_range(found, range, &compare);
+    sort_range(candidates, range, &compare);
 }
 
 /// Partially sorts a slice, so that `range` holds the same elements as after a full sort.
-fn sort_range<T>(all: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T) -> Ordering) {
+fn sort_range<T>(items: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T) -> Ordering) {
     let Range { start, end } = range;
-    if start >= end || end > all.len() {
+    if start >= end || end > items.len() {
         return;
     }
-    if end < all.len() {
-        all.select_nth_unstable_by(end, compare);
+    if end < items.len() {
+        items.select_nth_unstable_by(end, compare);
     }
-    let Some(head) = all.get_mut(..end) else { return };
+    let Some(head) = items.get_mut(..end) else { return };
     if start > 0 {
         head.select_nth_unstable_by(start, compare);
     }
@@ -158,9 +158,9 @@ fn resolver_ranks<'a>(
         }
     };
     let names: BTreeSet<String> = specs.iter().map(|spec| name(*spec)).collect();
-    let numbered: BTreeMap<String, u64> =
+    let rank_by_name: BTreeMap<String, u64> =
         names.into_iter().filter(|name| !name.is_empty()).zip(1..).collect();
-    let position = |spec| numbered.get(&name(spec)).copied().unwrap_or(0);
+    let position = |spec| rank_by_name.get(&name(spec)).copied().unwrap_or(0);
     specs.into_iter().map(|spec| (spec, position(spec))).collect()
 }
 

@@ -150,7 +150,7 @@ fn tokens_are_filtered_by_text_and_state() {
 }
 
 #[test]
-fn tokens_are_sorted_by_linotps_columns() {
+fn sorts_by_linotp_columns() {
     let mut state = state();
     for (serial, count) in [("A1", 5), ("A2", 9), ("B1", 7)] {
         state.change_usage(serial, |usage| {
@@ -183,8 +183,8 @@ fn tokens_are_sorted_by_linotps_columns() {
         let request = ShowTokens { descending: true, ..request };
         assert_eq!(serials(&state.run(&request).unwrap()), reversed, "{column} desc");
     }
-    let by_default = state.run(&ShowTokens::default()).unwrap();
-    assert_eq!(serials(&by_default), table[0].1);
+    let default_page = state.run(&ShowTokens::default()).unwrap();
+    assert_eq!(serials(&default_page), table[0].1);
     let unknown = ShowTokens { sort_by: Some("Seed".into()), ..ShowTokens::default() };
     assert!(matches!(state.run(&unknown), Err(Refusal::InvalidParameter { .. })));
 }
@@ -239,9 +239,9 @@ fn rows_include_the_owner() {
     assert_eq!((known.user.username.as_str(), known.user.user_id.as_str()), ("alice", "u1"));
     assert_eq!(known.user.fields, [("userid".into(), "u1".into()), ("shoesize".into(), String::new())]);
     assert_eq!((known.token_type, known.id), ("HMAC", one("N1").id + 1));
-    let gone = one("E1");
-    assert_eq!(gone.user.username, "/:no user info:/");
-    assert_eq!((gone.user.user_id.as_str(), gone.user.description.as_str()), ("/:no user info:/", ""));
+    let orphan = one("E1");
+    assert_eq!(orphan.user.username, "/:no user info:/");
+    assert_eq!((orphan.user.user_id.as_str(), orphan.user.description.as_str()), ("/:no user info:/", ""));
     let unassigned = one("N1");
     assert_eq!((unassigned.owner, unassigned.user.username.as_str()), (None, ""));
 }

@@ -137,9 +137,9 @@ impl ResolverField {
     /// Clears the stored secrets if the server or TLS settings have changed. Otherwise an administrator who does not
     /// know a password could obtain it by pointing the resolver at their own server.
     fn clear_secrets(&self, before: &ResolverV1, after: &mut ResolverV1) {
-        let is_redirected = before.parameters.contains_key(&self.parameter)
+        let destination_changed = before.parameters.contains_key(&self.parameter)
             && destination_parameters(self.kind).contains(&&*self.parameter);
-        if is_redirected || changes_tls(before, |name| plain_text(after, name)) {
+        if destination_changed || changes_tls(before, |name| plain_text(after, name)) {
             after.parameters.retain(|_, parameter| matches!(parameter, Parameter::Plain(_)));
         }
     }

@@ -51,11 +51,11 @@ impl Request for ImportUsers {
             }
             None => Vec::new(),
         };
-        let differences = UserDiff::between(&stored, &self.users);
-        if let Some(problem) = find_mangled_id(&stored, &differences) {
+        let diff = UserDiff::between(&stored, &self.users);
+        if let Some(problem) = find_mangled_id(&stored, &diff) {
             return Err(Refusal::Other(problem).into());
         }
-        let UserDiff { created, modified, deleted, .. } = &differences;
+        let UserDiff { created, modified, deleted, .. } = &diff;
         let counts = (created.len(), modified.len(), deleted.len());
         let verb_prefix = if self.dry_run { "would be " } else { "" };
         cx.note(&format!(
@@ -66,7 +66,7 @@ impl Request for ImportUsers {
             self.store(cx)?;
         }
         cx.audit.success = true;
-        Ok(differences)
+        Ok(diff)
     }
 }
 
@@ -84,20 +84,19 @@ impl ImportUsers {
 
 /// Returns an error if a spreadsheet appears to have mangled a user ID, which would create a new user and orphan the
 /// tokens. IDs that are already stored are accepted as they are.
-fn find_mangled_id(stored: &[ManagedUser], differences: &UserDiff) -> Option<String> {
+fn find_mangled_id(stored: &[ManagedUser], diff: &UserDiff) -> Option<String> {
     const FIX_HINT: &str = "format the column as text";
     let before: BTreeMap<&str, &str> =
         stored.iter().map(|user| (user.username.as_str(), user.userid.as_str())).collect();
-    differences.created.iter().find_map(|(id, login)| {
+    diff.created.iter().find_map(|(id, login)| {
         if is_formatted_number(id) {
             return Some(format!("{login}'s userid ({id}) was reformatted by a spreadsheet; {FIX_HINT}"));
         }
         let before = before.get(login.as_str())?;
         let lost_leading_zeros = before.starts_with('0') && before.trim_start_matches('0') == id;
         let has_separators = id.contains('.') && id.replace('.', "") == *before;
-        (lost_leading_zeros || has_separators).then(|| {
-            format!("a spreadsheet changed {login}'s userid from {before} to {id}; {FIX_HINT}")
-        })
+        (lost_leading_zeros || has_separators)
+            .then(|| format!("a spreadsheet changed {login}'s userid from {before} to {id}; {FIX_HINT}"))
     })
 }
 

@@ -175,8 +175,8 @@ pub(crate) fn check_loadable(cx: &Context<'_>, resolver: ResolverRef) -> Result<
 fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) {
     let configuration = cx.view.configuration();
     for (name, realm) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(old)) {
-        let renamed = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
-        let resolvers = realm.resolvers.iter().map(renamed).collect();
+        let rename = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
+        let resolvers = realm.resolvers.iter().map(rename).collect();
         cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
     }
 }

@@ -40,7 +40,7 @@ fn rejection_message(state: &mut TestState, request: &SetResolver) -> String {
 }
 
 #[test]
-fn a_passwd_resolver_is_created_updated_and_shown() {
+fn creates_updates_and_reads_passwd_resolver() {
     let mut state = TestState::with_users();
     assert_eq!(state.run(&set("pwres", "", "/etc/otp-users")), Ok(()));
     assert_eq!(state.run(&set("pwres", "pwres", "/etc/other")), Ok(()));
@@ -64,19 +64,19 @@ fn a_passwd_resolver_is_created_updated_and_shown() {
 }
 
 #[test]
-fn definitions_that_cannot_be_used_are_not_stored() {
+fn invalid_definitions_are_not_stored() {
     let mut state = with_admins();
     let base = || set("pwres", "", "/etc/otp-users");
-    let of_type = |kind: &str| SetResolver { kind: Some(kind.to_owned()), ..base() };
+    let with_type = |kind: &str| SetResolver { kind: Some(kind.to_owned()), ..base() };
     let table = [
         (SetResolver { name: None, ..base() }, "Missing parameter: 'name'"),
         (set("abc", "", "/f"), "at least 4"),
         (set("a b c d", "", "/f"), "at least 4"),
         (set("a.b.c.d", "", "/f"), "at least 4"),
         (SetResolver { kind: None, ..base() }, "Missing parameter: 'type'"),
-        (of_type("httpresolver"), "unknown resolver type 'httpresolver'"),
-        (of_type("ldapresolver"), "Missing parameter: 'LDAPURI'"),
-        (of_type("sqlresolver"), "Missing parameter: 'Password'"),
+        (with_type("httpresolver"), "unknown resolver type 'httpresolver'"),
+        (with_type("ldapresolver"), "Missing parameter: 'LDAPURI'"),
+        (with_type("sqlresolver"), "Missing parameter: 'Password'"),
         (SetResolver { readonly: Some("maybe".into()), ..base() }, "boolean"),
         (SetResolver { parameters: BTreeMap::new(), ..base() }, "Missing parameter: 'fileName'"),
         (set("pwres", "", ""), "Missing parameter: 'fileName'"),
@@ -195,7 +195,7 @@ fn import_can_remove_all_users() {
 
 /// Tokens are tied to the user ID, so importing a mangled ID would make the user lose them.
 #[test]
-fn an_import_refuses_ids_that_a_spreadsheet_has_changed() {
+fn import_rejects_ids_mangled_by_spreadsheet() {
     let import = |id: &str| {
         let hans =
             ManagedUser { userid: id.to_owned(), username: "hans".to_owned(), ..ManagedUser::default() };
@@ -328,7 +328,7 @@ fn secret(state: &TestState, name: &str, parameter: &str) -> String {
 }
 
 #[test]
-fn an_ldap_resolver_is_stored_with_all_its_parameters_and_its_password_sealed() {
+fn stores_ldap_parameters_and_seals_password() {
     let mut state = TestState::with_users();
     assert_eq!(state.run(&ldap("corp", "", &[("EnforceTLS", Some("0"))])), Ok(()));
     let view = get_view(&mut state, "corp").unwrap();
@@ -418,10 +418,10 @@ fn changing_the_id_attribute_remaps_token_owners() {
     state.permits.clear();
     state.run(&ldap("corp", "corp", &[("UIDTYPE", Some("DN"))])).unwrap();
     assert_eq!(state.permits, [LongList::Tokens, LongList::Users]);
-    let owner_now = |serial: &str| state.token(serial).owner.clone();
-    assert_eq!(owner_now("T1"), Some(owner("new-alice")));
-    assert_eq!(owner_now("T2"), Some(owner("old-gone")));
-    assert_eq!(owner_now("T3"), Some(owner("new-alice")));
+    let current_owner = |serial: &str| state.token(serial).owner.clone();
+    assert_eq!(current_owner("T1"), Some(owner("new-alice")));
+    assert_eq!(current_owner("T2"), Some(owner("old-gone")));
+    assert_eq!(current_owner("T3"), Some(owner("new-alice")));
 }
 
 #[test]
@@ -435,8 +435,8 @@ fn migration_moves_tokens_of_users_in_both_resolvers() {
         MigrateResolver { from: some(from), to: some(to) }
     };
     state.permits.clear();
-    let MigrationSummary { tokens, total: of, .. } = state.run(&migrate("staff", "guests")).unwrap();
-    assert_eq!((tokens, of), (1, 2));
+    let MigrationSummary { tokens, total, .. } = state.run(&migrate("staff", "guests")).unwrap();
+    assert_eq!((tokens, total), (1, 2));
     assert_eq!(state.permits, [LongList::Tokens, LongList::Users]);
     assert_eq!(state.token("T1").owner, Some(owner_of("guests", "g1")));
     assert_eq!(state.token("T2").owner, Some(owner_of("staff", "u2")));

@@ -10,7 +10,7 @@ use crate::time::{DateTime, YEAR_MAX};
 use crate::time_zone::WallTime;
 
 /// A field's name and valid range.
-struct Unit {
+struct FieldSpec {
     name: &'static str,
     min: u64,
     max: u64,
@@ -23,13 +23,13 @@ const YEAR_POSITION: usize = 5;
 /// The alternative number for Sunday.
 const SUNDAY: u64 = 7;
 
-const UNITS: [Unit; 6] = [
-    Unit { name: "minute", min: 0, max: 59, rule: "must be 0 to 59" },
-    Unit { name: "hour", min: 0, max: 23, rule: "must be 0 to 23 (22-6 spans midnight)" },
-    Unit { name: "day of the month", min: 1, max: 31, rule: "must be 1 to 31" },
-    Unit { name: "month", min: 1, max: 12, rule: "must be 1 to 12" },
-    Unit { name: "day of the week", min: 0, max: 6, rule: "must be 0 (Sunday) to 6, or 7 for Sunday" },
-    Unit { name: "year", min: 1970, max: YEAR_MAX, rule: "must have four digits, such as 2026" },
+const FIELD_SPECS: [FieldSpec; 6] = [
+    FieldSpec { name: "minute", min: 0, max: 59, rule: "must be 0 to 59" },
+    FieldSpec { name: "hour", min: 0, max: 23, rule: "must be 0 to 23 (22-6 spans midnight)" },
+    FieldSpec { name: "day of the month", min: 1, max: 31, rule: "must be 1 to 31" },
+    FieldSpec { name: "month", min: 1, max: 12, rule: "must be 1 to 12" },
+    FieldSpec { name: "day of the week", min: 0, max: 6, rule: "must be 0 (Sunday) to 6, or 7 for Sunday" },
+    FieldSpec { name: "year", min: 1970, max: YEAR_MAX, rule: "must have four digits, such as 2026" },
 ];
 
 /// Within any span of this many years, every date falls on every day of the week.
@@ -68,7 +68,7 @@ fn expand_window(entry: &str) -> Result<Option<String>, InvalidTime> {
     };
     let texts: Vec<&str> = fields.split_whitespace().collect();
     let mut stored = Vec::new();
-    for (position, (unit, text)) in UNITS.iter().zip(&texts).enumerate() {
+    for (position, (unit, text)) in FIELD_SPECS.iter().zip(&texts).enumerate() {
         stored.push(expand_field(position, unit, text)?);
     }
     let is_changed = stored.iter().zip(&texts).any(|(stored, text)| stored != text);
@@ -79,7 +79,7 @@ fn expand_window(entry: &str) -> Result<Option<String>, InvalidTime> {
     Ok(is_changed.then_some(stored))
 }
 
-fn expand_field(position: usize, unit: &Unit, text: &str) -> Result<String, InvalidTime> {
+fn expand_field(position: usize, unit: &FieldSpec, text: &str) -> Result<String, InvalidTime> {
     if text == "*" {
         return Ok(text.to_owned());
     }
@@ -102,7 +102,7 @@ fn value(text: &str) -> Result<u64, InvalidTime> {
     number(text).ok_or_else(|| InvalidTime::Field(text.into()))
 }
 
-impl Unit {
+impl FieldSpec {
     fn out_of_range(&self, value: &impl ToString) -> InvalidTime {
         InvalidTime::Value { unit: self.name, value: value.to_string().into(), rule: self.rule }
     }
@@ -118,14 +118,14 @@ impl Unit {
 }
 
 /// Expands a range. A reversed range wraps around the end of the day, week, month or year.
-fn range(position: usize, unit: &Unit, text: &str, from: u64, to: u64) -> Result<String, InvalidTime> {
-    let Unit { min, max, .. } = *unit;
+fn range(position: usize, unit: &FieldSpec, text: &str, from: u64, to: u64) -> Result<String, InvalidTime> {
+    let FieldSpec { min, max, .. } = *unit;
     if position == WEEKDAY_POSITION && (from, to) == (min, SUNDAY) {
         return Ok(format_range(min, max));
     }
     // Tolerate ranges that are off by one, because `0-24` is commonly used to mean all hours.
-    let is_one_too_long = from.saturating_add(1) >= min && to <= max + 1 && from <= max && to >= min;
-    if from <= to && is_one_too_long && position != WEEKDAY_POSITION && position != YEAR_POSITION {
+    let is_off_by_one = from.saturating_add(1) >= min && to <= max + 1 && from <= max && to >= min;
+    if from <= to && is_off_by_one && position != WEEKDAY_POSITION && position != YEAR_POSITION {
         return Ok(text.to_owned());
     }
     let (first, last) = (unit.validate(position, from)?, unit.validate(position, to)?);
@@ -145,7 +145,7 @@ fn format_range(first: u64, last: u64) -> String {
 /// Expands `a-b/n` to every n-th value from `a` to `b`.
 fn expand_stepped_range(
     position: usize,
-    unit: &Unit,
+    unit: &FieldSpec,
     range: &str,
     step: &str,
 ) -> Result<String, InvalidTime> {
@@ -177,7 +177,7 @@ fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
     if [&day, &month, &weekday].into_iter().all(|field| *field == Field::Any) {
         return Ok(true);
     }
-    let Some(Unit { min, max, .. }) = UNITS.get(YEAR_POSITION) else { return Ok(true) };
+    let Some(FieldSpec { min, max, .. }) = FIELD_SPECS.get(YEAR_POSITION) else { return Ok(true) };
     let years = (*min..=*max).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
     let mut dates = years.flat_map(|year| (1..=12).map(move |month| (year, month)));
     Ok(dates.any(|(year, number)| {

@@ -102,8 +102,8 @@ fn edge_cases() {
     let mail = identity("a@b.c", "r1", "res1");
     check("a@b.c@r1", &mail, EXACT);
     check("*", &mail, WILDCARD);
-    let odd = identity("a+b", "r1", "res1");
-    check("a+b", &odd, EXACT);
+    let plus_user = identity("a+b", "r1", "res1");
+    check("a+b", &plus_user, EXACT);
     let anonymous = Identity::default();
     check("*", &anonymous, WILDCARD);
     check("*@.*", &anonymous, None);

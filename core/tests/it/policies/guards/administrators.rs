@@ -6,9 +6,9 @@ use crate::policies::site::{O, answer, pin_and_otp, request};
 /// Creates a site where hans is an administrator and has token `H1` in `realm`.
 fn with_token_in(realm: &str) -> Site {
     let mut site = site();
-    site.state.add_realm(ADMINS, &["res1"]);
+    site.state.add_realm(ADMIN_REALM, &["res1"]);
     site.state.change_token("H1", |token| token.realms = vec![realm.into()]);
-    site.policy(p("mfa_login").named("admins").realm(ADMINS));
+    site.policy(p("mfa_login").named("admins").realm(ADMIN_REALM));
     site
 }
 
@@ -18,9 +18,9 @@ fn requires_second_factor(step: &SecondFactorResult) -> bool {
 
 #[test]
 fn user_with_the_same_name_does_not_waive_mfa() {
-    let mut site = with_token_in(ADMINS);
+    let mut site = with_token_in(ADMIN_REALM);
     site.state.add_user("res2", "hans", "another-hans");
-    site.state.add_realm(ADMINS, &["res1", "res2"]);
+    site.state.add_realm(ADMIN_REALM, &["res1", "res2"]);
     assert!(
         requires_second_factor(&site.admin_sign_in("res1", ""))
             && requires_second_factor(&site.admin_sign_in("res2", ""))
@@ -31,15 +31,15 @@ fn user_with_the_same_name_does_not_waive_mfa() {
 
 #[test]
 fn outage_between_steps_does_not_waive_mfa() {
-    let mut site = with_token_in(ADMINS);
+    let mut site = with_token_in(ADMIN_REALM);
     site.state.unavailable.insert(TestState::spec("res1"));
     assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::Rejected);
 }
 
 #[test]
 fn outage_of_another_resolver_does_not_lock_out_administrators() {
-    let mut site = with_token_in(ADMINS);
-    site.state.add_realm(ADMINS, &["res1", "res2"]);
+    let mut site = with_token_in(ADMIN_REALM);
+    site.state.add_realm(ADMIN_REALM, &["res1", "res2"]);
     site.state.unavailable.insert(TestState::spec("res2"));
     assert_eq!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted);
     site.state.delete(Key::Token("H1".into()));
@@ -48,7 +48,7 @@ fn outage_of_another_resolver_does_not_lock_out_administrators() {
 
 #[test]
 fn policies_for_users_do_not_apply() {
-    for realm in [ADMINS, "r1"] {
+    for realm in [ADMIN_REALM, "r1"] {
         let mut site = with_token_in(realm);
         site.policy(p("passthru, passOnNoToken").realm("r12, linotp_admins"))
             .policy(p("otppin=ignore_pin, auth_cache=1h").named("pins"));
@@ -68,18 +68,18 @@ fn policies_for_users_do_not_apply() {
 
 #[test]
 fn policies_naming_the_admin_realm_apply() {
-    let mut site = with_token_in(ADMINS);
-    site.policy(p("otppin=only_otp").realm(ADMINS));
+    let mut site = with_token_in(ADMIN_REALM);
+    site.policy(p("otppin=only_otp").realm(ADMIN_REALM));
     assert_eq!(site.admin_sign_in("res1", O[0]), SecondFactorResult::Accepted);
-    site.policy(p("authorize").named("only").scope("authorization").realm(ADMINS).client("10.0.0.0/8"));
+    site.policy(p("authorize").named("only").scope("authorization").realm(ADMIN_REALM).client("10.0.0.0/8"));
     assert_eq!(site.admin_sign_in("res1", O[1]), SecondFactorResult::Rejected);
-    site.policy(p("tokentype=fido2").named("only").scope("authorization").realm(ADMINS));
+    site.policy(p("tokentype=fido2").named("only").scope("authorization").realm(ADMIN_REALM));
     assert_eq!(site.admin_sign_in("res1", O[1]), SecondFactorResult::Rejected);
 }
 
 #[test]
 fn upgraded_cluster_keeps_its_pin_behavior() {
-    let mut site = with_token_in(ADMINS);
+    let mut site = with_token_in(ADMIN_REALM);
     site.policy(p("otppin=password")).state.set(security::ADMIN_TOKEN_PIN, "False");
     assert_eq!(site.admin_sign_in("res1", &format!("{PASSWORD}{}", O[0])), SecondFactorResult::Accepted);
 }
@@ -94,8 +94,8 @@ fn admin_realm_gets_no_autoenrollment_or_bypass() {
         site.state.set("PassOnUserNoToken", "True");
         site.state.set("PassOnUserNotFound", "True");
         site.policy(p("autoenrollment=totp").scope("enrollment").realm("*, linotp_admins"));
-        site.no_challenge(&request("hans@linotp_admins", PASSWORD))
-            .no_challenge(&request("nobody@linotp_admins", ""));
+        site.assert_no_challenge(&request("hans@linotp_admins", PASSWORD))
+            .assert_no_challenge(&request("nobody@linotp_admins", ""));
     }
 }
 

@@ -5,7 +5,7 @@ use tessera_core::decide::login::validate::CheckSerial;
 
 use super::*;
 use crate::policies::site::{O, answer, pin_and_otp, request};
-use crate::tokens::{answers_transaction, status_request};
+use crate::tokens::{answer_is_accepted, status_request};
 
 impl Site {
     /// Returns true if a polling client would consider its login complete.
@@ -17,20 +17,20 @@ impl Site {
 
 #[test]
 fn push_confirmation_completes_only_its_own_login() {
-    for entry in LOGINS {
+    for entry in LOGIN_ENTRY_POINTS {
         for (thief_ip, owner_ip) in [("203.0.113.66", "198.51.100.7"), ("same", "same"), ("", "")] {
             let mut site = site();
             site.add_phone("r1");
-            let thief =
+            let thief_id =
                 transaction(&site.log_in_at(entry, with_calling_station(request("hans", PIN), thief_ip)));
             let own = site.log_in_at(entry, with_calling_station(request("hans", PIN), owner_ip));
-            assert!(site.tap(own.challenges()));
+            assert!(site.approve_push(own.challenges()));
             let mut collect = |id: &str, at| {
                 site.log_in_at(entry, with_calling_station(answer("hans", "", id), at)).accepted
             };
             let own = transaction(&own);
             assert_eq!(
-                [collect(&thief, thief_ip), collect(&own, owner_ip), collect(&own, owner_ip)],
+                [collect(&thief_id, thief_ip), collect(&own, owner_ip), collect(&own, owner_ip)],
                 [false, true, false],
                 "{entry:?} {thief_ip}"
             );
@@ -53,7 +53,7 @@ fn calling_stations_sharing_a_packet_key_get_separate_logins() {
 
 #[test]
 fn push_prompt_and_audit_log_show_the_login_origin() {
-    for entry in LOGINS {
+    for entry in LOGIN_ENTRY_POINTS {
         let mut site = site();
         site.add_phone("r1");
         let verdict = site
@@ -72,7 +72,7 @@ fn original_caller_can_fetch_the_push_result_from_any_address() {
     let mut site = site();
     site.add_phone("r1");
     let verdict = site.log_in_at(EntryPoint::Radius, with_calling_station(request("hans", PIN), "home"));
-    assert!(site.tap(verdict.challenges()));
+    assert!(site.approve_push(verdict.challenges()));
     let collect = |station| with_calling_station(answer("hans", "", &transaction(&verdict)), station);
     let mut other_client = collect("home");
     other_client.source.radius_client = Some("wlan".to_owned());
@@ -84,18 +84,18 @@ fn original_caller_can_fetch_the_push_result_from_any_address() {
 
 #[test]
 fn a_challenge_is_answered_only_at_its_entry_point() {
-    for opened_at in LOGINS {
+    for opened_at in LOGIN_ENTRY_POINTS {
         let mut site = site();
         site.add_phone("r1");
         let verdict = site.log_in_at(opened_at, request("hans", PIN));
-        assert!(site.tap(verdict.challenges()));
+        assert!(site.approve_push(verdict.challenges()));
         let id = transaction(&verdict);
         assert_eq!(site.is_valid(&id), opened_at == EntryPoint::Validate);
         assert_eq!(
             site.state.run(&PollTransaction(id.clone())).unwrap().is_some(),
             opened_at == EntryPoint::Plugin
         );
-        for entry in LOGINS.into_iter().filter(|entry| *entry != opened_at) {
+        for entry in LOGIN_ENTRY_POINTS.into_iter().filter(|entry| *entry != opened_at) {
             assert!(!site.log_in_at(entry, answer("hans", "", &id)).accepted, "{opened_at:?} at {entry:?}");
         }
         assert!(site.from("192.0.2.99").log_in_at(opened_at, answer("hans", "", &id)).accepted);
@@ -112,13 +112,13 @@ fn self_service_challenge_cannot_be_used_for_a_login() {
     let challenge =
         site.step(&mut session, VerifyStep::Challenge, Some("P1"), None).prompt.unwrap().challenge.unwrap();
     assert!(site.prompt(challenge.tokens()).unwrap().1.starts_with("Selfservice Login Request"));
-    assert!(site.tap(challenge.tokens()));
+    assert!(site.approve_push(challenge.tokens()));
     let push_id = challenge.transaction_id().as_str();
     for (id, pass) in [(otp_id.as_str(), O[0]), (push_id, "")] {
-        for entry in LOGINS {
+        for entry in LOGIN_ENTRY_POINTS {
             assert!(!site.log_in_at(entry, answer("hans", pass, id)).accepted, "{entry:?}");
         }
-        assert!(!answers_transaction(&mut site.state, id, pass) && !site.is_valid(id));
+        assert!(!answer_is_accepted(&mut site.state, id, pass) && !site.is_valid(id));
     }
     assert!(site.step(&mut session, VerifyStep::Collect, None, None).accepted);
 }
@@ -138,7 +138,7 @@ fn request_during_cooldown_gets_its_own_id() {
             Check { serial: Some("S1".to_owned()), ..request("hans", PIN) },
         ));
         assert_eq!(site.state.messages.len(), 1);
-        assert!(site.tap(own.challenges()));
+        assert!(site.approve_push(own.challenges()));
         let own = transaction(&own);
         for id in [&portal_id, &login_id, &own] {
             for step in [VerifyStep::Collect, VerifyStep::Answer("x".into())] {
@@ -158,9 +158,9 @@ fn shared_code_completes_only_one_login() {
             site.init(&device(sent_by, "S1", "r1")).unwrap();
             let ids = [(); 2].map(|()| transaction(&site.verdict("hans", PIN)));
             let code = site.received_code();
-            assert!(answers_transaction(&mut site.state, &ids[answered], &code));
+            assert!(answer_is_accepted(&mut site.state, &ids[answered], &code));
             assert!(
-                !answers_transaction(&mut site.state, &ids[1 - answered], &code)
+                !answer_is_accepted(&mut site.state, &ids[1 - answered], &code)
                     && !site.is_valid(&ids[1 - answered]),
                 "{sent_by}"
             );
@@ -177,17 +177,17 @@ fn code_without_a_transaction_does_not_complete_a_polling_login() {
             if requested_by_owner {
                 site.log_in_at(EntryPoint::Radius, request("hans", PIN));
             }
-            let thief = transaction(&site.verdict("hans", PIN));
+            let thief_id = transaction(&site.verdict("hans", PIN));
             let full_request = request("hans", &format!("{PIN}{}", site.received_code()));
             assert!(site.log_in_at(EntryPoint::Radius, full_request).accepted);
-            assert!(!site.is_valid(&thief), "{sent_by}");
+            assert!(!site.is_valid(&thief_id), "{sent_by}");
         }
     }
 }
 
 #[test]
 fn same_name_in_another_realm_cannot_authenticate_the_default_realm_user() {
-    for entry in LOGINS {
+    for entry in LOGIN_ENTRY_POINTS {
         let mut site = site();
         site.state.add_user("res2", "hans", "another-hans");
         site.enroll("N1", "his-pin", "hans", "r2");
@@ -210,7 +210,7 @@ fn challenge_cannot_be_answered_in_another_realm() {
     site.state.change_token("H1", |token| token.realms.clear());
     site.policy(p("challenge_response=*")).policy(p("otppin=password").named("lax").realm("r12"));
     let id = transaction(&site.verdict("hans@r12", PASSWORD));
-    site.no_challenge(&answer("hans@r1", O[0], &id));
+    site.assert_no_challenge(&answer("hans@r1", O[0], &id));
     assert!(site.state.run(&answer("hans@r12", O[0], &id)).unwrap().accepted);
 }
 
@@ -246,7 +246,7 @@ fn a_challenge_from_before_the_upgrade_can_be_answered_after_it() {
     site.add_phone("r1");
     let verdict = site.verdict("hans", PIN);
     site.state.set_level(5);
-    assert!(site.tap(verdict.challenges()));
+    assert!(site.approve_push(verdict.challenges()));
     let collect = answer("hans", "", &transaction(&verdict));
     assert_eq!([(); 2].map(|()| site.state.run(&collect).unwrap().accepted), [true, false]);
 }

@@ -12,7 +12,7 @@ use crate::policies::site::{O, answer, pin_and_otp, request, with_option};
 impl Site {
     /// Sends thirty logins across the entry points and returns how many were challenged.
     fn flood(&mut self) -> usize {
-        let entries = LOGINS.into_iter().cycle().take(30);
+        let entries = LOGIN_ENTRY_POINTS.into_iter().cycle().take(30);
         entries.filter(|entry| self.log_in_at(*entry, request("hans", PIN)).challenge.is_some()).count()
     }
 }
@@ -40,7 +40,7 @@ fn confirmed_prompts_and_answered_messages_do_not_count() {
     for _ in 0..25 {
         let verdict = site.verdict("hans", PIN);
         assert_eq!(verdict.challenges().len(), 2);
-        assert!(site.tap(verdict.challenges()));
+        assert!(site.approve_push(verdict.challenges()));
     }
 }
 

@@ -14,18 +14,20 @@ mod world;
 
 use self::world::World;
 
-const WORLDS: u32 = 200;
+const WORLD_COUNT: u32 = 200;
 const STEPS: usize = 60;
 
 #[expect(clippy::disallowed_methods, reason = "the environment only selects the random seeds")]
-fn number(variable: &str) -> Option<u32> {
+fn env_number(variable: &str) -> Option<u32> {
     std::env::var(variable).ok().map(|text| text.parse().unwrap())
 }
 
 #[test]
 fn password_alone_never_grants_access() {
-    let (first, worlds) =
-        (number("TESSERA_MODEL_SEED").unwrap_or(0), number("TESSERA_MODEL_WORLDS").unwrap_or(WORLDS));
+    let (first, worlds) = (
+        env_number("TESSERA_MODEL_SEED").unwrap_or(0),
+        env_number("TESSERA_MODEL_WORLDS").unwrap_or(WORLD_COUNT),
+    );
     let mut reached = std::collections::BTreeSet::new();
     for seed in (0..worlds).map(|world| first.wrapping_add(world)) {
         let mut world = World::generate(seed);

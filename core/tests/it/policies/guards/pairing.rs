@@ -97,7 +97,7 @@ fn an_unpaired_token_is_still_a_second_factor() {
 }
 
 #[test]
-fn generated_serials_of_phones_cannot_be_guessed() {
+fn phone_token_serials_are_unguessable() {
     let mut site = with_urls();
     for token_type in ["qr", "push"] {
         let serial = site.init(&Init { serial: None, ..device(token_type, "", "r1") }).unwrap();

@@ -51,7 +51,7 @@ fn replayed_challenge_response_is_not_a_failure() {
     site.policy(p("challenge_response=*"));
     let sent = answer("hans", O[0], &transaction(&site.verdict("hans", PIN)));
     assert!(site.state.run(&sent).unwrap().accepted);
-    assert_eq!(site.no_challenge(&sent).failures("H1"), 0);
+    assert_eq!(site.assert_no_challenge(&sent).failures("H1"), 0);
 }
 
 #[test]

@@ -124,7 +124,7 @@ fn autoenrollment_cannot_finish_once_a_token_exists_in_another_realm() {
     let started = site.verdict("eva@r12", "pw-eva");
     site.enroll("E1", PIN, "eva", "r1");
     let code = site.code(started.challenges()[0].enrollment_url().unwrap());
-    site.no_challenge(&answer("eva@r12", &code, &transaction(&started)));
+    site.assert_no_challenge(&answer("eva@r12", &code, &transaction(&started)));
 }
 
 #[test]

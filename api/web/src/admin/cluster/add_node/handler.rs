@@ -31,7 +31,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Cluster).await?;
     let host = call.params.text("host").unwrap_or_default().trim().to_owned();
-    if !is_host(&host) {
+    if !is_valid_host(&host) {
         let problem = ctx.language.say(
             "Enter a valid hostname or IP address.",
             "Geben Sie einen gültigen Hostnamen oder eine IP-Adresse ein.",
@@ -52,8 +52,8 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let config = call.shared.node.config();
     let members = call.shared.node.store().status().members;
     // Peers report their own addresses, which end up in a shell command, so validate them too.
-    let peers = members.into_values().map(|member| member.raft_addr).filter(|peer| is_host(peer));
-    let advertised = config.cluster.advertise.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+    let peers = members.into_values().map(|member| member.raft_addr).filter(|peer| is_valid_host(peer));
+    let advertised_port = config.cluster.advertise.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
     let new = NewNode {
         node: invitation.node,
         token: invitation.token.expose(),
@@ -61,7 +61,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         host: &host,
         cluster: &config.cluster.id,
         peers: &peers.collect::<Vec<_>>(),
-        ports: [advertised.unwrap_or(config.cluster.listen.port()), config.http.listen.port()],
+        ports: [advertised_port.unwrap_or(config.cluster.listen.port()), config.http.listen.port()],
         is_https: config.http.tls.is_some(),
         has_secure_cookies: config.session.cookie_secure,
     };
@@ -93,9 +93,8 @@ fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node
 }
 
 /// Returns true if `text` is a hostname or IP address with an optional port, and so safe in a shell command.
-fn is_host(text: &str) -> bool {
-    let is_allowed =
-        |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '-' | ':' | '[' | ']');
+fn is_valid_host(text: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']');
     (1..=MAX_HOST_LEN).contains(&text.len()) && !text.starts_with('-') && text.chars().all(is_allowed)
 }
 
@@ -107,7 +106,7 @@ mod tests {
 
     use super::*;
     use crate::components::Timestamp;
-    use crate::components::timestamp::Day;
+    use crate::components::timestamp::RelativeDay;
 
     #[test]
     fn rejects_shell_syntax_in_hostnames() {
@@ -123,14 +122,14 @@ mod tests {
             ("otp4\n", false),
             ("o`id`", false),
         ] {
-            assert_eq!(is_host(text), expected, "{text}");
+            assert_eq!(is_valid_host(text), expected, "{text}");
         }
     }
 
     #[test]
     fn generated_node_config_parses() {
         let peers = ["otp1.example.com:7580".to_owned(), "otp2.example.com:7580".to_owned()];
-        let until = Timestamp { exact: String::new(), day: Day::Today, hour: 1, minute: 2 };
+        let until = Timestamp { exact: String::new(), day: RelativeDay::Today, hour: 1, minute: 2 };
         let new = NewNode {
             node: 4,
             token: "4-abc",

@@ -93,7 +93,7 @@ impl NewNode<'_> {
         let Self { node, host, cluster, ports: [raft_port, http_port], .. } = self;
         let host = if host.contains(':') { format!("[{host}]") } else { (*host).to_owned() };
         let peers: Vec<String> = self.peers.iter().map(|peer| format!("\"{peer}\"")).collect();
-        let listen = |port: u16, default_value: u16| match port == default_value {
+        let listen_line = |port: u16, default_value: u16| match port == default_value {
             true => String::new(),
             false => format!("listen = \"0.0.0.0:{port}\"\n"),
         };
@@ -111,9 +111,9 @@ impl NewNode<'_> {
              key_file = \"/etc/tessera/cluster.key\"\nca_file = \"/etc/tessera/ca.pem\"\n\
              certificate_file = \"/etc/tessera/node.pem\"\nprivate_key_file = \"/etc/tessera/node-key.pem\"\n\n\
              [http]\n{}{http}{session}",
-            listen(*raft_port, default_raft_port),
+            listen_line(*raft_port, default_raft_port),
             peers.join(", "),
-            listen(*http_port, default_http_port),
+            listen_line(*http_port, default_http_port),
         )
     }
 

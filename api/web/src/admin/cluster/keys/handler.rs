@@ -94,8 +94,8 @@ fn next_step(status: &KeyStatus) -> RotationStep {
             false => RotationStep::Copy { key: newest.0, missing, unreachable },
         };
     }
-    let needed: BTreeSet<KeyId> = status.usage.required_keys().collect();
-    match node_keys().map(|(key, _)| *key).filter(|key| *key < current && !needed.contains(key)).min() {
+    let required: BTreeSet<KeyId> = status.usage.required_keys().collect();
+    match node_keys().map(|(key, _)| *key).filter(|key| *key < current && !required.contains(key)).min() {
         Some(old_key) => RotationStep::Remove(old_key.0),
         None => RotationStep::Add,
     }

@@ -138,11 +138,11 @@ impl ClusterView {
                 (until > ctx.now).then(|| Stage::Invited(ctx.timestamp(call, until)))
             }
             NodeEntry::Member(_) => {
-                let known =
-                    self.members.nodes.iter().map(|(status, _)| status).find(|known| known.id == node);
-                let progress = known.map_or((0, 1), |known| (known.applied_index, known.lag));
+                let member =
+                    self.members.nodes.iter().map(|(status, _)| status).find(|member| member.id == node);
+                let progress = member.map_or((0, 1), |member| (member.applied_index, member.lag));
                 let percent = progress.0.saturating_mul(100) / progress.0.saturating_add(progress.1).max(1);
-                known.is_none_or(|known| !known.voter).then_some(Stage::Syncing(percent))
+                member.is_none_or(|member| !member.voter).then_some(Stage::Syncing(percent))
             }
             NodeEntry::Retired(_) => None,
         }

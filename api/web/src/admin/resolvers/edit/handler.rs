@@ -22,7 +22,7 @@ use super::view::ResolverForm;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::detail::{self, Dialog, ResolverPage};
-use crate::admin::resolvers::fields::Values;
+use crate::admin::resolvers::fields::FieldValues;
 use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm};
 use crate::admin::resolvers::handler::refusal;
 use crate::admin::resolvers::test_result::{SampleUser, TestResult, failure};
@@ -38,7 +38,7 @@ struct EditPage {
     has_realm: bool,
     is_read_only: bool,
     /// The initial field values.
-    values: Values,
+    values: FieldValues,
     has_password: bool,
     address: String,
 }
@@ -147,8 +147,9 @@ async fn count_users(call: &Call, view: &ResolverView) -> Result<Option<u64>, Fa
     if fields::kind(view) != ResolverType::Imported {
         return Ok(None);
     }
-    let tested = call.run_as("admin/testresolver", TestResolver { name: Some(view.name.clone()) }).await?;
-    Ok(match tested.outcome {
+    let test_result =
+        call.run_as("admin/testresolver", TestResolver { name: Some(view.name.clone()) }).await?;
+    Ok(match test_result.outcome {
         Ok(ResolverTest::Rows(rows)) => Some(rows),
         Ok(ResolverTest::RowsWithWarning { .. } | ResolverTest::Users { .. }) | Err(_) => None,
     })
@@ -161,9 +162,8 @@ async fn remove(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
 
 async fn migrate(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
     let request = MigrateResolver { from: Some(name.to_owned()), to: call.params.owned("to") };
-    let MigrationSummary { to, tokens, total: of, .. } =
-        call.run_as("tools/migrate_resolver", request).await?;
-    let page = format!("{}?of={of}", resolver_url(name));
+    let MigrationSummary { to, tokens, total, .. } = call.run_as("tools/migrate_resolver", request).await?;
+    let page = format!("{}?of={total}", resolver_url(name));
     Ok(Some(Flash { action: "move", subject: &to.name, count: tokens }.redirect_to(&page)))
 }
 
@@ -225,7 +225,7 @@ impl EditPage {
         let form = ResolverForm {
             kind: self.kind,
             address: &self.address,
-            values: &fields::with_submitted(self.values.clone(), &call.params),
+            values: &fields::merge_form_input(self.values.clone(), &call.params),
             has_password: self.has_password,
             needs_password: !call.page_request.is_fragment && password.is_some(),
             is_stored: stored.is_some(),

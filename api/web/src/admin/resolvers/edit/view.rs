@@ -5,8 +5,8 @@ use tessera_api_http::language::Language;
 use tessera_core::fields::{Field, FieldType, Presence, Role};
 
 use crate::admin::field_translations;
-use crate::admin::resolvers::fields::{Values, fields_of};
-use crate::admin::resolvers::test_result::{Placement, TestResult};
+use crate::admin::resolvers::fields::{FieldValues, fields_of};
+use crate::admin::resolvers::test_result::{NameAndRealm, TestResult};
 use crate::admin::resolvers::view::ResolverType;
 use crate::components::form::dropdown;
 use crate::components::{Form, field};
@@ -16,14 +16,14 @@ pub(crate) struct ResolverForm<'a> {
     pub(crate) kind: ResolverType,
     pub(crate) address: &'a str,
     /// Never contains secrets.
-    pub(crate) values: &'a Values,
+    pub(crate) values: &'a FieldValues,
     pub(crate) has_password: bool,
     /// Whether a submitted password must be re-entered, since it is never echoed.
     pub(crate) needs_password: bool,
     pub(crate) is_stored: bool,
     pub(crate) is_read_only: bool,
     pub(crate) test_result: Option<&'a TestResult>,
-    pub(crate) placement: &'a Placement,
+    pub(crate) placement: &'a NameAndRealm,
     pub(crate) csrf: &'a str,
 }
 
@@ -88,14 +88,14 @@ impl ResolverForm<'_> {
     fn footer(&self, language: Language) -> Markup {
         // An invalid name does not mean that the connection settings are wrong.
         let assume_valid = self.is_stored || self.placement.problem.is_some();
-        let may_save = self.test_result.map_or(assume_valid, |result| result.may_be_saved(self.kind));
-        let has_passed =
+        let may_save = self.test_result.map_or(assume_valid, |result| result.allows_saving(self.kind));
+        let test_passed =
             self.test_result.map_or(assume_valid, |result| matches!(result, TestResult::Success { .. }));
-        let test = match self.test_result {
+        let test_label = match self.test_result {
             Some(_) => language.say("Test again", "Noch einmal testen"),
             None => language.say("Test", "Testen"),
         };
-        let save = match (has_passed, self.is_stored) {
+        let save = match (test_passed, self.is_stored) {
             (true, _) => language.say("Save", "Speichern"),
             (false, _) => language.say("Save anyway", "Trotzdem speichern"),
         };
@@ -107,9 +107,9 @@ impl ResolverForm<'_> {
                     p.problem { (language.say("Enter the password above again. It is never sent back to the browser.", "Geben Sie oben das Passwort noch einmal ein: Es wird nie an den Browser zurückgesendet.")) }
                 }
                 div.buttons {
-                    @if has_passed && may_save { button.button.main name="action" value="save" { (save) } }
-                    button.button.main[!has_passed] name="action" value="try" data-end="end" { (test) }
-                    @if !has_passed && may_save { button.button name="action" value="save" { (save) } }
+                    @if test_passed && may_save { button.button.main name="action" value="save" { (save) } }
+                    button.button.main[!test_passed] name="action" value="try" data-end="end" { (test_label) }
+                    @if !test_passed && may_save { button.button name="action" value="save" { (save) } }
                 }
                 @if !may_save && self.test_result.is_none() {
                     p.soft.small { (language.say("Previews five users. Nothing is saved yet.", "Zeigt fünf Benutzer als Vorschau. Es wird noch nichts gespeichert.")) }
@@ -168,9 +168,9 @@ fn menu(language: Language, name: &str, choices: &[&str], stored: &str) -> Marku
         (_, "sqlite") => "SQLite",
         _ => value,
     };
-    let unlisted = (!stored.is_empty() && !choices.contains(&stored)).then_some(stored);
+    let custom_choice = (!stored.is_empty() && !choices.contains(&stored)).then_some(stored);
     let options: Vec<_> =
-        choices.iter().copied().chain(unlisted).map(|value| (value, label(value))).collect();
+        choices.iter().copied().chain(custom_choice).map(|value| (value, label(value))).collect();
     dropdown(name, &options, stored)
 }
 
@@ -182,11 +182,11 @@ mod tests {
     use crate::admin::resolvers::test_result::SampleUser;
 
     fn page(is_stored: bool, test_result: Option<&TestResult>) -> String {
-        let placement = Placement { realms: Some(vec!["office".to_owned()]), ..Placement::default() };
+        let placement = NameAndRealm { realms: Some(vec!["office".to_owned()]), ..NameAndRealm::default() };
         let form = ResolverForm {
             kind: ResolverType::File,
             address: "/manage/stores/new?kind=passwd",
-            values: &Values::from([("fileName".to_owned(), "/etc/<users>".to_owned())]),
+            values: &FieldValues::from([("fileName".to_owned(), "/etc/<users>".to_owned())]),
             has_password: false,
             needs_password: false,
             is_stored,

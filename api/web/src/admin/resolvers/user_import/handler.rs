@@ -22,7 +22,7 @@ use crate::admin::resolvers::{detail, realm_assignment};
 const SAMPLE_SIZE: usize = 5;
 const PASSWD_FIELDS: usize = 7;
 
-struct File {
+struct UserFile {
     users: Vec<ManagedUser>,
     format: UserFileFormat,
 }
@@ -124,18 +124,18 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
 async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<Vec<ManagedUser>, Failure> {
     let to_failure = |problem: String| Failure::from(Refusal::Other(problem));
     let is_plaintext = call.params.is_set("passwords_in_plaintext");
-    let File { users, format: form } = read(call)?;
-    if is_plaintext || form != UserFileFormat::Passwd {
+    let UserFile { users, format: file_format } = read(call)?;
+    if is_plaintext || file_format != UserFileFormat::Passwd {
         check_passwords(&users, is_plaintext).map_err(|problem| to_failure(problem.to_string()))?;
     }
     if !is_plaintext {
         return Ok(users);
     }
-    let hashing = call.shared.node.hash_passwords(&ResolverName::from(name), users, dry_run).await;
-    hashing.map_err(|problem| to_failure(problem.to_string()))
+    let result = call.shared.node.hash_passwords(&ResolverName::from(name), users, dry_run).await;
+    result.map_err(|problem| to_failure(problem.to_string()))
 }
 
-fn read(call: &Call) -> Result<File, Refusal> {
+fn read(call: &Call) -> Result<UserFile, Refusal> {
     let content = call.params.file("file").filter(|content| !content.is_empty());
     let content = content.ok_or_else(|| Refusal::Other("no file was chosen, or it is empty".to_owned()))?;
     let encoding = call.params.text("encoding").unwrap_or_default();
@@ -143,7 +143,7 @@ fn read(call: &Call) -> Result<File, Refusal> {
         decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Other(problem.to_string()))?;
     let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::default() };
     let users = parse(&text, &form).map_err(|problem| Refusal::Other(problem.to_string()))?;
-    Ok(File { users, format: form })
+    Ok(UserFile { users, format: form })
 }
 
 /// Detects the `/etc/passwd` format, where the first separator is a colon.

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::resolver_failure::ResolverFailure;
 
-use crate::admin::resolvers::test_result::{Placement, SampleUser, failure, table};
+use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, failure, table};
 use crate::admin::resolvers::view::user_count;
 use crate::components::field;
 use crate::components::form::{checkbox, dropdown, hidden};
@@ -41,7 +41,7 @@ pub(crate) struct Import<'a> {
     pub(crate) preview: Option<&'a ImportPreview>,
     /// Whether the file must be selected again after a full page load.
     pub(crate) must_reselect_file: bool,
-    pub(crate) placement: &'a Placement,
+    pub(crate) placement: &'a NameAndRealm,
     pub(crate) csrf: &'a str,
 }
 

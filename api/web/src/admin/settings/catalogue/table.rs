@@ -15,7 +15,10 @@ pub(crate) const GROUPS: [Group; 14] = [
                 SettingType::Switch,
                 "True",
                 ["PIN before code", "PIN vor dem Code"],
-                ["If off, the PIN is entered after the code.", "Sonst wird die PIN nach dem Code eingegeben."],
+                [
+                    "If off, the PIN is entered after the code.",
+                    "Sonst wird die PIN nach dem Code eingegeben.",
+                ],
             ),
             setting(
                 "splitAtSign",

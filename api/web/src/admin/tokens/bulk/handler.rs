@@ -12,7 +12,7 @@ use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
-use super::view::{CONFIRM_COUNT_THRESHOLD, Deletion};
+use super::view::{CONFIRM_COUNT_THRESHOLD, DeleteDialog};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::actions;
@@ -36,7 +36,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || submitted == serials.len().to_string();
     if action == "ask-remove" || (action == "remove" && !is_confirmed) {
         let ctx = AdminContext::open(&call, Section::Tokens).await?;
-        let dialog = Deletion {
+        let dialog = DeleteDialog {
             serials: &serials,
             search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
             count_mismatch: action == "remove",

@@ -11,7 +11,7 @@ pub(crate) const CONFIRM_COUNT_THRESHOLD: usize = 10;
 const MAX_LISTED: usize = 15;
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Deletion<'a> {
+pub(crate) struct DeleteDialog<'a> {
     pub(crate) serials: &'a [String],
     /// The query and filter, if all search results are selected.
     pub(crate) search: Option<[&'a str; 2]>,
@@ -20,7 +20,7 @@ pub(crate) struct Deletion<'a> {
     pub(crate) csrf: &'a str,
 }
 
-impl Deletion<'_> {
+impl DeleteDialog<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let count = self.serials.len();
         let number = language.number(u64::try_from(count).unwrap_or(u64::MAX));

@@ -29,7 +29,7 @@ impl Owner {
             (1, _) => self.admin_sign_in(world),
             (2, _) | (_, None) => self.log_in(world),
             (3..6, Some(PendingLogin::Login(.., challenge) | PendingLogin::Session(_, challenge))) => {
-                if world.site.tap(challenge.tokens()) {
+                if world.site.approve_push(challenge.tokens()) {
                     self.confirmations += 1;
                     world.success_kinds.insert("the owner taps".to_owned());
                     world.log(format!("owner taps for {}", challenge.transaction_id()));
@@ -40,7 +40,7 @@ impl Owner {
     }
 
     fn log_in(&mut self, world: &mut World) {
-        let entry = world.pick(&LOGINS);
+        let entry = world.pick(&LOGIN_ENTRY_POINTS);
         let check = world.with_random_source(request(&format!("hans@{}", world.home), world.secret));
         let verdict = world.site.log_in_at(entry, check.clone());
         world.log(format!(
@@ -69,7 +69,7 @@ impl Owner {
     fn admin_sign_in(&mut self, world: &mut World) {
         if world.tokens.contains(&"H1") {
             let step = world.site.admin_sign_in("res1", &format!("{PIN}{}", self.next_code()));
-            self.count(world, step == SecondFactorResult::Accepted, EntryPoint::Admin);
+            self.record_outcome(world, step == SecondFactorResult::Accepted, EntryPoint::Admin);
         }
     }
 
@@ -92,8 +92,8 @@ impl Owner {
                         Check { pass: Some(input.as_str().into()), transaction_id, ..Check::clone(first) };
                     let verdict = world.site.log_in_at(*entry, check);
                     // A `setrealm` policy may have redirected the login to a realm that does not require a token.
-                    let used_token = !world.waived.contains(&&*world.site.state.last_audit().realm);
-                    self.count(world, verdict.accepted && used_token, *entry);
+                    let used_token = !world.waived_realms.contains(&&*world.site.state.last_audit().realm);
+                    self.record_outcome(world, verdict.accepted && used_token, *entry);
                 }
                 PendingLogin::Session(session, challenge) => {
                     let step = if input.is_empty() {
@@ -108,7 +108,7 @@ impl Owner {
                     } else {
                         EntryPoint::Userservice
                     };
-                    self.count(world, outcome.accepted, entry);
+                    self.record_outcome(world, outcome.accepted, entry);
                 }
             }
         }
@@ -123,7 +123,7 @@ impl Owner {
         O[self.counter - 1]
     }
 
-    fn count(&mut self, world: &mut World, is_success: bool, entry: EntryPoint) {
+    fn record_outcome(&mut self, world: &mut World, is_success: bool, entry: EntryPoint) {
         world.log(format!("owner continues at {entry:?}: {is_success}"));
         if is_success {
             self.successes += 1;

@@ -38,7 +38,7 @@ impl Thief {
     }
 
     fn begin(&mut self, world: &mut World) {
-        let realm = world.pick(&[world.home, world.home, "office", "wifi", "lab", ADMINS]);
+        let realm = world.pick(&[world.home, world.home, "office", "wifi", "lab", ADMIN_REALM]);
         let pass = if world.below(4) == 0 {
             self.guess(world)
         } else {
@@ -47,7 +47,7 @@ impl Thief {
         let mut check = world.with_random_source(request(&format!("hans@{realm}"), &pass));
         check.user.res_conf =
             world.pick(&[None, None, None, Some("res1"), Some("mirror")]).map(str::to_owned);
-        let entry = world.pick(&LOGINS);
+        let entry = world.pick(&LOGIN_ENTRY_POINTS);
         self.send(world, entry, &check);
     }
 
@@ -60,7 +60,7 @@ impl Thief {
             ..first
         };
         if world.below(3) == 0 {
-            entry = world.pick(&LOGINS);
+            entry = world.pick(&LOGIN_ENTRY_POINTS);
             check.user = UserParams::login(world.pick(&["hans", "hans@office", "hans@wifi", "hans@lab"]));
             check = world.with_random_source(check);
         }
@@ -76,9 +76,9 @@ impl Thief {
         world.log(format!("thief sends {pass:?} as {user:?} to {entry:?} for {:?}", check.transaction_id));
         let (rows, verdict) = (world.site.state.audit.len(), world.site.log_in_at(entry, check.clone()));
         let realm = world.site.state.audit[rows].realm.to_string();
-        let auto_enrolls = world.auto_enrolling.contains(&realm.as_str());
+        let auto_enrolls = world.autoenroll_realms.contains(&realm.as_str());
         if verdict.accepted {
-            world.require(auto_enrolls || world.waived.contains(&realm.as_str()), "the thief logs in");
+            world.require(auto_enrolls || world.waived_realms.contains(&realm.as_str()), "the thief logs in");
             world.success_kinds.insert("the thief logs in to a named realm".to_owned());
         }
         for challenge in verdict.challenges() {
@@ -105,8 +105,8 @@ impl Thief {
         else {
             return;
         };
-        let may_enter = !world.has_mfa_login || world.auto_enrolling.contains(&realm);
-        world.require(stage == SessionStage::Password || may_enter, "the thief has a session");
+        let may_sign_in = !world.has_mfa_login || world.autoenroll_realms.contains(&realm);
+        world.require(stage == SessionStage::Password || may_sign_in, "the thief has a session");
         self.sessions.push((session, realm));
     }
 
@@ -127,12 +127,12 @@ impl Thief {
         }
         succeeded |= world.site.begin(session, "totp", None).is_ok();
         world.require(
-            !succeeded || world.auto_enrolling.contains(realm),
+            !succeeded || world.autoenroll_realms.contains(realm),
             "the thief has a second factor or a seed",
         );
         let delete = ChangeToken { serial: Some(serial.to_owned()), change: Change::Delete };
-        let has_deleted = world.site.run_action(session, delete).is_ok();
-        world.require(!has_deleted, "the thief deletes a token");
+        let did_delete = world.site.run_action(session, delete).is_ok();
+        world.require(!did_delete, "the thief deletes a token");
     }
 
     fn admin_sign_in(&self, world: &mut World) {
@@ -148,7 +148,7 @@ impl Thief {
 
     /// Triggers a challenge for the thief's own "hans" account, then tries to use it to log in as the real hans.
     fn use_same_name_account(&mut self, world: &mut World) {
-        let (entry, Some(code)) = (world.pick(&LOGINS), OTPS.get(self.counter)) else { return };
+        let (entry, Some(code)) = (world.pick(&LOGIN_ENTRY_POINTS), OTPS.get(self.counter)) else { return };
         let opened =
             world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", OTHER_HANS_PIN));
         if !opened.challenges().iter().any(|challenge| challenge.serial.as_str() == "N1") {

@@ -21,8 +21,8 @@ pub(super) struct World {
     pub(super) secret: &'static str,
     pub(super) has_mfa_login: bool,
     /// Other realms in which a policy explicitly allows logins without a token, or auto-enrolls one.
-    pub(super) waived: Vec<&'static str>,
-    pub(super) auto_enrolling: Vec<&'static str>,
+    pub(super) waived_realms: Vec<&'static str>,
+    pub(super) autoenroll_realms: Vec<&'static str>,
     /// The kinds of success that have occurred.
     pub(super) success_kinds: BTreeSet<String>,
     /// The events so far, for failure messages.
@@ -40,8 +40,8 @@ impl World {
             tokens: Vec::new(),
             secret: PIN,
             has_mfa_login: false,
-            waived: Vec::new(),
-            auto_enrolling: Vec::new(),
+            waived_realms: Vec::new(),
+            autoenroll_realms: Vec::new(),
             success_kinds: BTreeSet::new(),
             history: vec![format!("world {seed}")],
         };
@@ -63,7 +63,7 @@ impl World {
             self.log(format!("realm {realm}: {resolvers:?}"));
         }
         let resolvers = self.pick::<&[&str]>(&[&["res1"], &["res1", "mirror"], &["res2", "res1"]]);
-        self.site.state.add_realm(ADMINS, resolvers);
+        self.site.state.add_realm(ADMIN_REALM, resolvers);
         self.site.state.add_realm("partners", &["res2"]);
         self.site.state.set("DefaultRealm", REALMS[0]);
         self.log(format!("administrators: {resolvers:?}"));
@@ -89,7 +89,7 @@ impl World {
     }
 
     fn generate_policies(&mut self) {
-        self.policy("mfa_login", "authentication", ADMINS);
+        self.policy("mfa_login", "authentication", ADMIN_REALM);
         for (action, scope) in [
             ("passthru", "authentication"),
             ("passOnNoToken", "authentication"),
@@ -101,7 +101,8 @@ impl World {
             };
             self.policy(action, scope, realm);
             if realm != "*" && realm != self.home {
-                if scope == "enrollment" { &mut self.auto_enrolling } else { &mut self.waived }.push(realm);
+                if scope == "enrollment" { &mut self.autoenroll_realms } else { &mut self.waived_realms }
+                    .push(realm);
             }
         }
         let portal = self.pick(&["mfa_login, mfa_passOnNoToken, ", "mfa_login, ", ""]);
