@@ -137,7 +137,7 @@ cases! {
         let all = ImportBatch { rows, realm: Some("r1".into()), enable: true, ..ImportBatch::default() };
         site.policy(p("import").named("I").scope("admin").realm("r1").user("superadmin"));
         let reports = site.state.run(&all).unwrap().rows;
-        assert!(matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'assign' for user hans")), "{reports:?}");
+        assert!(matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'assign' permission for user hans")), "{reports:?}");
         assert_eq!(reports[1].outcome, ImportOutcome::Created);
         site.policy(p("import, assign").named("I").scope("admin").realm("r1").user("superadmin"));
         assert_eq!(site.state.run(&all).unwrap().rows[0].outcome, ImportOutcome::Created);
@@ -150,7 +150,7 @@ cases! {
         let before = site.state.token("H1");
         site.policy(p("import").named("I").scope("admin").realm("r2").user("superadmin"));
         let BatchReport { rows, .. } = site.state.run(&all).unwrap();
-        assert!(matches!(&rows[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'import' for token H1")), "{rows:?}");
+        assert!(matches!(&rows[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'import' permission for token H1")), "{rows:?}");
         assert_eq!((&rows[1].outcome, site.state.token("H1")), (&ImportOutcome::Created, before), "hans keeps his seed");
         assert_eq!(site.state.token("N1").realms, ["r2".into()], "defaults to one of the administrator's realms");
         assert!(site.state.last_audit().action_detail.starts_with("tokennum = "));
