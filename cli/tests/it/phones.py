@@ -37,6 +37,7 @@ from nacl.signing import SigningKey, VerifyKey
 
 PIN = "1234"
 PAIRING = "https://otp.example.com/validate/pair"
+POLLING = "https://otp.example.com/ttype/push"
 ANSWERS = "https://otp.example.com/answers"
 
 
@@ -298,10 +299,11 @@ def check_waiting(cluster, phone):
 def check_privacyidea_push(cluster):
     """Tests a push token with the privacyIDEA Authenticator, which polls the server."""
     cluster.policy("app", "enrollment", "push_app=privacyidea")
+    cluster.policy("phones", "authentication", f"pushtoken_pairing_callback_url={POLLING}")
     cluster.policy("tap", "authentication", "push_confirmation=presence")
     uri = urllib.parse.urlsplit(cluster.enroll("push", "PI1"))
     sent = dict(urllib.parse.parse_qsl(uri.query))
-    assert (uri.scheme, uri.netloc, sent["url"], sent["v"], sent["poll_only"]) == ("otpauth", "pipush", PAIRING, "1", "True")
+    assert (uri.scheme, uri.netloc, sent["url"], sent["v"], sent["poll_only"]) == ("otpauth", "pipush", POLLING, "1", "True")
     key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
     public = key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
@@ -316,6 +318,7 @@ def check_privacyidea_push(cluster):
     }
     paired = cluster.ask("/ttype/push", fields)
     assert paired["result"]["value"] is True, paired
+    assert cluster.ask("/ttype/push", fields)["detail"] == paired["detail"], "the phone may repeat its request"
     server = load_der_public_key(base64.b64decode(paired["detail"]["public_key"]))
 
     def open_requests():

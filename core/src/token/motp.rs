@@ -1,27 +1,37 @@
 //! `motp`: Mobile-OTP, time-based with a PIN typed into the device.
+//!
+//! Apps disagree about the secret in an `otpauth://motp` URI. In LinOTP's format it is the text to hash, whereas Aegis
+//! hex-encodes it first. A new token accepts both encodings, and its first OTP settles which one applies.
 
-use data_encoding::HEXUPPER;
+use data_encoding::{HEXLOWER, HEXUPPER};
 use zeroize::Zeroizing;
 
 use super::hmac::{parse_seed, set_oath_params};
 use super::{
-    Attempt, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft, TokenError,
-    TokenRules, UriNames, Verification, device_pin, seed_text,
+    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, UriNames, Verification, device_pin, seed_text,
 };
 use crate::algo::HashAlgorithm;
 use crate::algo::motp::{Motp as Device, SLOT_SECONDS};
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::algo::totp::window_around;
-use crate::context::Context;
+use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decision::{Refusal, Stop};
-use crate::record::{TokenV1, UsageV1};
+use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::token::init::Init;
+use crate::token_info;
 
 pub(super) struct Motp;
 
 /// Length of a generated seed in bytes, before it is encoded as uppercase hex.
 const SEED_BYTES: usize = 8;
+
+/// Tessera's usage info key for the app's seed encoding. Tokens without it use `PLAIN`.
+const SEED_ENCODING: &str = "seed_encoding";
+const UNDECIDED: &str = "undecided";
+const PLAIN: &str = "plain";
+const HEX: &str = "hex";
 
 impl TokenRules for Motp {
     fn profile(&self) -> &'static Profile {
@@ -49,6 +59,9 @@ impl TokenRules for Motp {
         draft.device_pin = Some(pin.ok_or(Refusal::MissingParameter("otppin"))?);
         set_oath_params(request, draft, &cx.view.configuration().settings, "sha1");
         draft.set_and_reveal_seed(seed);
+        if format_level(cx) >= GUARDS_LEVEL {
+            token_info::set_text(&mut draft.usage.info, SEED_ENCODING, UNDECIDED);
+        }
         Ok(())
     }
 
@@ -56,14 +69,17 @@ impl TokenRules for Motp {
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let now = attempt.now.seconds() / SLOT_SECONDS;
         let window = u64::from(attempt.token.count_window).saturating_mul(2);
-        let slot = find_time_slot(attempt, now, window)?;
-        Ok(
-            match slot.filter(|slot| *slot > attempt.usage.next_counter).and_then(|slot| slot.checked_sub(1))
-            {
-                Some(before) => Verification::Accepted(Proof::at(before)),
-                None => Verification::Refused(ResyncUpdate::Keep),
-            },
-        )
+        let found = find_time_slot(attempt, now, window)?;
+        let Some((slot, encoding)) = found.filter(|(slot, _)| *slot > attempt.usage.next_counter) else {
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
+        };
+        let mut proof = Proof::at(slot.saturating_sub(1));
+        if token_info::text(&attempt.usage.info, SEED_ENCODING) == Some(UNDECIDED) {
+            proof
+                .info_updates
+                .push(InfoUpdate { key: SEED_ENCODING, value: InfoValue::Text(encoding.into()) });
+        }
+        Ok(Verification::Accepted(proof))
     }
 
     fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
@@ -99,10 +115,23 @@ impl TokenRules for Motp {
     }
 }
 
-/// Returns the time slot of the OTP, if it is at most `window` slots away from `middle`.
-fn find_time_slot(attempt: &Attempt<'_>, center: u64, window: u64) -> Result<Option<u64>, TokenError> {
+/// Returns the OTP's time slot and seed encoding, if the slot is at most `window` slots away from `center`.
+fn find_time_slot(
+    attempt: &Attempt<'_>,
+    center: u64,
+    window: u64,
+) -> Result<Option<(u64, &'static str)>, TokenError> {
     let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
+    let hex_seed = Zeroizing::new(HEXLOWER.encode(&seed));
     let pin = device_pin(attempt.keyring, attempt.serial, attempt.token)?;
-    let device = Device::new(&seed, &pin, attempt.token.digits)?;
-    Ok(device.find(attempt.otp, window_around(center, window, window)))
+    let stored_encoding = token_info::text(&attempt.usage.info, SEED_ENCODING).unwrap_or(PLAIN);
+    let mut found = None;
+    for (encoding, seed) in [(PLAIN, seed.as_slice()), (HEX, hex_seed.as_bytes())] {
+        if [encoding, UNDECIDED].contains(&stored_encoding) {
+            let device = Device::new(seed, &pin, attempt.token.digits)?;
+            let slot = device.find(attempt.otp, window_around(center, window, window));
+            found = found.or_else(|| slot.map(|slot| (slot, encoding)));
+        }
+    }
+    Ok(found)
 }

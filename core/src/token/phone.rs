@@ -1,5 +1,6 @@
 //! Callback URLs and pairing state, shared by `qr` and `push` tokens.
 
+pub(super) mod endpoint;
 pub(crate) mod pairing;
 
 use crate::algo::phone::{PhoneError, SMS_MAX, URL_MAX};

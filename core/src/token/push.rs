@@ -47,6 +47,8 @@ const ACTIVE: &str = "active";
 /// Tessera's token info key for the app. Absent for LinOTP's app.
 const APP: &str = "push_app";
 const PRIVACYIDEA_APP: &str = "privacyidea";
+/// Precedes the default prompt. By default, the privacyIDEA Authenticator polls only when it is opened or refreshed.
+const REFRESH_HINT: &str = "Open the app, or pull down to refresh it.";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -134,6 +136,9 @@ impl TokenRules for Push {
     }
 
     fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
+        if uses_privacyidea_app(&token.info) {
+            return Err(Refusal::Other("the token uses the privacyIDEA Authenticator".to_owned()).into());
+        }
         linotp::pair(token, paired)
     }
 
@@ -159,6 +164,8 @@ impl TokenRules for Push {
         let prompt = self.challenge_prompt(&cx.view.configuration().settings);
         let mut stored = PushChallengeData { logins: 1, ..PushChallengeData::default() };
         let message = if uses_privacyidea_app(&trigger.token.info) {
+            let prompt =
+                if prompt == self.profile().prompt { format!("{REFRESH_HINT} {prompt}") } else { prompt };
             let (message, question) = privacyidea::issue_challenge(cx, trigger, &text, prompt)?;
             stored.question = Some(question);
             message

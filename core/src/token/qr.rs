@@ -4,6 +4,7 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::phone::endpoint::{self, LINOTP_PAIRING};
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, scheme, set_state, state,
@@ -68,6 +69,7 @@ impl TokenRules for Qr {
         }
         let callback =
             Callback::from_policies(cx, &draft.token, &QRTOKEN_PAIRING_URL, Some(&QRTOKEN_PAIRING_SMS))?;
+        endpoint::check(QRTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING)?;
         // Without a challenge callback, the token could be paired but never used.
         Callback::from_policies(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let settings = cx.view.configuration();
@@ -101,6 +103,11 @@ impl TokenRules for Qr {
     }
 
     fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
+        let is_retry = matches!(state(&token.info), KEY_RECEIVED | CHALLENGE_SENT)
+            && phone_id_and_key(token).is_ok_and(|known| known == (paired.token_id, paired.public_key));
+        if is_retry {
+            return Ok(token.clone());
+        }
         if state(&token.info) != URL_SENT {
             return Err(Refusal::Other("the token is already paired".to_owned()).into());
         }

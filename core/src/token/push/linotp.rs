@@ -16,6 +16,7 @@ use crate::record::{Channel, InfoValue, TokenInfo, TokenV1};
 use crate::secret::SecretText;
 use crate::token::TokenDraft;
 use crate::token::init::EnrollmentDetail;
+use crate::token::phone::endpoint::{self, LINOTP_PAIRING};
 use crate::token::phone::pairing::{self, partition_of, server_key};
 use crate::token::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, scheme, set_state, state,
@@ -32,6 +33,12 @@ const ADDRESS: &str = "gda";
 /// Starts pairing and adds the pairing URL to the reply.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
     let callback = Callback::from_policies(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
+    endpoint::check(PUSHTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING)?;
+    // Restart an unfinished pairing, because the phone may generate a new key when it scans again.
+    if matches!(state(&draft.token.info), KEY_RECEIVED | CHALLENGE_SENT) {
+        clear_pairing(&mut draft.token.info);
+        set_state(&mut draft.token.info, UNPAIRED);
+    }
     // An already paired phone has pinned the server's key, so keep the partition.
     let partition = match state(&draft.token.info) {
         "" | UNPAIRED => pairing::begin(cx, &mut draft.token)?,
@@ -59,18 +66,21 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     Ok(())
 }
 
-/// Stores a phone's key. An already paired phone may only update its address.
+/// Stores a phone's key. The request can be repeated with the same key. An already paired phone may only update
+/// its address.
 pub(super) fn pair(token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
     let refuse = |text: &str| Err(Refusal::Other(text.to_owned()).into());
     let mut token = token.clone();
-    let known_address = token_info::text(&token.info, ADDRESS);
+    let is_other_address =
+        token_info::text(&token.info, ADDRESS).is_some_and(|known| known != paired.address);
     let key = BASE64.encode(&paired.public_key);
+    let is_other_key = token_info::text(&token.info, PUBLIC_KEY) != Some(&key);
     match state(&token.info) {
-        UNPAIRED => {}
-        ACTIVE if token_info::text(&token.info, PUBLIC_KEY) != Some(&key) => {
+        UNPAIRED => set_state(&mut token.info, KEY_RECEIVED),
+        ACTIVE if is_other_key => {
             return refuse("the token is already paired with another phone: unpair it first");
         }
-        KEY_RECEIVED | CHALLENGE_SENT if known_address.is_some_and(|known| known != paired.address) => {
+        KEY_RECEIVED | CHALLENGE_SENT if is_other_key || is_other_address => {
             return refuse("another phone is being paired with the token");
         }
         ACTIVE | KEY_RECEIVED | CHALLENGE_SENT => {}
@@ -81,7 +91,6 @@ pub(super) fn pair(token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1,
         token.info.insert(TOKEN_ID.into(), InfoValue::Integer(paired.token_id.into()));
         set_text(&mut token.info, PUBLIC_KEY, &key);
         set_text(&mut token.info, LOGIN, &paired.login);
-        set_state(&mut token.info, KEY_RECEIVED);
     }
     Ok(token)
 }

@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{APP, PRIVACYIDEA_APP, PushChallengeData, PushResponse, UNPAIRED, append_origin};
 use crate::algo::rsa::{PhoneKey, SigningKey};
-use crate::context::Context;
+use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
@@ -21,6 +21,7 @@ use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
 use crate::secret::{Keyring, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
+use crate::token::phone::endpoint::{self, PRIVACYIDEA_PAIRING};
 use crate::token::phone::{Callback, KEY_RECEIVED, set_state, state};
 use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError};
 use crate::token_info;
@@ -33,6 +34,8 @@ const URL: &str = "callback_url";
 /// Token info keys for the enrollment credential's hash and its expiry time (Unix seconds).
 const CREDENTIAL: &str = "enrollment_credential";
 const CREDENTIAL_EXPIRY: &str = "enrollment_until";
+/// Token info key for the hash of a credential that has been used. It only lets the same phone repeat its request.
+const USED_CREDENTIAL: &str = "enrollment_used";
 
 const PAIRING_MINUTES: u64 = 10;
 /// Name of the cluster secret that holds the request signing key.
@@ -111,6 +114,7 @@ fn normalize_url(url: &str) -> Result<String, Stop> {
 /// Starts pairing and adds the pairing URL to the reply. An existing phone keeps working until the new one registers.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
     let callback = Callback::from_policies(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
+    endpoint::check(PUSHTOKEN_PAIRING_URL.name, callback.url.as_deref(), PRIVACYIDEA_PAIRING)?;
     let url = normalize_url(&callback.url.unwrap_or_default())?;
     // Generate the key now, so that the phone does not have to wait for it.
     signing_key(cx)?;
@@ -129,6 +133,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     set_text(info, APP, PRIVACYIDEA_APP);
     set_text(info, URL, &url);
     set_text(info, CREDENTIAL, &hash(&credential));
+    info.remove(USED_CREDENTIAL);
     info.insert(CREDENTIAL_EXPIRY.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
     if state(info).is_empty() {
         set_state(info, UNPAIRED);
@@ -142,7 +147,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
 }
 
 pub(super) fn clear_pairing(info: &mut TokenInfo) {
-    for key in [PUBLIC_KEY, CREDENTIAL, CREDENTIAL_EXPIRY] {
+    for key in [PUBLIC_KEY, CREDENTIAL, USED_CREDENTIAL, CREDENTIAL_EXPIRY] {
         info.remove(key);
     }
 }
@@ -173,6 +178,8 @@ pub(crate) struct PhoneEnrollment<'a> {
 
 impl PhoneEnrollment<'_> {
     /// Returns the paired token and the server's public key, or `None` if the credential is wrong or expired.
+    ///
+    /// A phone that missed the reply may repeat the request with the same key until the credential expires.
     pub(crate) fn pair(
         &self,
         cx: &mut Context<'_>,
@@ -182,8 +189,14 @@ impl PhoneEnrollment<'_> {
         let is_expired = expiry
             .and_then(|expiry| u64::try_from(expiry).ok())
             .is_none_or(|expiry| expiry < cx.facts.now.seconds());
-        let stored_hash = token_info::text(&token.info, CREDENTIAL).unwrap_or_default();
-        if is_expired || !constant_time_eq(hash(self.credential).as_bytes(), stored_hash.as_bytes()) {
+        let credential_hash = hash(self.credential);
+        let is_stored_as = |key: &str| {
+            token_info::text(&token.info, key)
+                .is_some_and(|stored| constant_time_eq(credential_hash.as_bytes(), stored.as_bytes()))
+        };
+        let is_retry = is_stored_as(USED_CREDENTIAL)
+            && token_info::text(&token.info, PUBLIC_KEY) == Some(self.public_key);
+        if is_expired || !(is_retry || is_stored_as(CREDENTIAL)) {
             return Ok(None);
         }
         if !PhoneKey::new(self.public_key).is_usable() {
@@ -192,7 +205,13 @@ impl PhoneEnrollment<'_> {
         }
         let server = signing_key(cx)?.public();
         let mut token = token.clone();
-        clear_pairing(&mut token.info);
+        if is_retry {
+            return Ok(Some((token, server)));
+        }
+        token.info.remove(CREDENTIAL);
+        if format_level(cx) >= GUARDS_LEVEL {
+            set_text(&mut token.info, USED_CREDENTIAL, &credential_hash);
+        }
         set_text(&mut token.info, PUBLIC_KEY, self.public_key);
         if !token.active {
             set_state(&mut token.info, KEY_RECEIVED);

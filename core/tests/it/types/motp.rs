@@ -1,6 +1,7 @@
 //! Mobile-OTP. Expected values come from
 //! `printf '%s%s%s' SLOT SEED PIN | md5sum | cut -c1-6`.
 
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::tokens::lifecycle::SetPin;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
@@ -93,6 +94,30 @@ fn uri_encodes_the_seed_as_text() {
         enrolled.otpauth_url.unwrap().expose(),
         "otpauth://motp/LinOTP:alice?secret=IRCUCRCCIVCUMRCFIFCEERKFIY&issuer=LinOTP"
     );
+}
+
+/// Aegis hashes the hex encoding of the URI's secret, so its SEED is `30313233343536373839616263646566`.
+#[test]
+fn first_otp_settles_the_seed_encoding() {
+    let (plain, aegis) = (["pin6ed4e4", "pin502a59"], ["pin5d9560", "pinc98340"]);
+    let mut state = state_at(0);
+    state.set_level(GUARDS_LEVEL);
+    for (own, other) in [(aegis, plain), (plain, aegis)] {
+        enroll(&mut state, &motp());
+        login(&mut state, own[0], true);
+        for rejected in [own[0], other[0], other[1]] {
+            login(&mut state, rejected, false);
+        }
+        login(&mut state, own[1], true);
+    }
+}
+
+#[test]
+fn tokens_from_earlier_versions_accept_only_the_plain_seed() {
+    let mut state = state_at(0);
+    state.change_usage("A", |usage| usage.info.clear());
+    login(&mut state, "pin5d9560", false);
+    login(&mut state, "pin6ed4e4", true);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! `qr` and `push`: pairing, challenges, responses and the related policies.
 
+mod pairing;
+
 use std::collections::BTreeMap;
 
 use tessera_core::context::GUARDS_LEVEL;
@@ -107,7 +109,7 @@ fn qr_token_activates_on_its_first_response() {
     assert_eq!(why(&mut state), "unconnected");
     pair(&mut state, phone.pair(&url)).unwrap();
     assert_eq!(why(&mut state), "ready");
-    assert!(pair(&mut state, phone.pair(&url)).unwrap_err().contains("is already paired"));
+    assert!(pair(&mut state, QrPhone([2; 32]).pair(&url)).unwrap_err().contains("is already paired"));
     let (transaction, message) = trigger(&mut state, &[]);
     let (display_text, signature, code) = phone.read(&message, 8);
     assert_eq!(display_text, "P1", "the first challenge shows the serial number");
@@ -343,22 +345,25 @@ fn a_declined_pairing_does_not_enable_the_token() {
     assert!(!state.token("P1").active);
 }
 
-/// Sets up a token paired with the privacyIDEA Authenticator, using this confirmation mode.
-fn with_privacyidea_phone(mode: &str) -> TestState {
+fn privacyidea_state() -> TestState {
     let mut state = state();
     add_policy(&mut state, "app", "enrollment", "push_app=privacyidea", "*");
+    login_policy(&mut state, "pp", "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push");
+    state
+}
+
+fn phone_enrollment(url: &str) -> EnrollPhone {
+    let credential = url.split('&').find_map(|pair| pair.strip_prefix("enrollment_credential=")).unwrap();
+    EnrollPhone { serial: "P1".to_owned(), credential: credential.into(), public_key: PUBLIC_KEY.to_owned() }
+}
+
+/// Sets up a token paired with the privacyIDEA Authenticator, using this confirmation mode.
+fn with_privacyidea_phone(mode: &str) -> TestState {
+    let mut state = privacyidea_state();
     login_policy(&mut state, "mode", &format!("push_confirmation={mode}"));
     let url = pairing_url(&mut state, "push");
     assert!(url.starts_with("otpauth://pipush/alice?url=https%3A%2F%2Fotp%2Eexample%2Ecom"), "{url}");
-    let credential = url.split("enrollment_credential=").nth(1).unwrap().split('&').next().unwrap();
-    let phone = |credential: &str| EnrollPhone {
-        serial: "P1".to_owned(),
-        credential: credential.into(),
-        public_key: PUBLIC_KEY.to_owned(),
-    };
-    assert!(state.run(&phone("00")).is_err());
-    assert!(state.run(&phone(credential)).unwrap().starts_with("MIIB"));
-    assert!(state.run(&phone(credential)).is_err(), "the credential was already used");
+    assert!(state.run(&phone_enrollment(&url)).unwrap().starts_with("MIIB"));
     state
 }
 
@@ -386,7 +391,10 @@ fn approve(state: &mut TestState, nonce: &str, answer: Option<&str>) -> PushResp
 fn correct_button_confirms_the_login() {
     let mut state = with_privacyidea_phone("presence");
     let (transaction, message) = trigger(&mut state, &[]);
-    let right = message.strip_prefix("Please confirm on your phone: press ").unwrap().to_owned();
+    let right = message
+        .strip_prefix("Open the app, or pull down to refresh it. Please confirm on your phone: press ")
+        .unwrap()
+        .to_owned();
     let open = poll_requests(&mut state);
     let [request] = open.as_slice() else { panic!("{open:?}") };
     assert!(request["question"].contains("alice"), "{request:?}");
@@ -429,6 +437,13 @@ fn login_waits_for_the_phone_only_in_tap_mode() {
         let verdict = run(&mut state, &check_request("alice", "pin"));
         assert_eq!((verdict.challenges().len(), verdict.wait), (1, wait), "{mode}");
     }
+}
+
+#[test]
+fn custom_prompt_gets_no_refresh_hint() {
+    let mut state = with_privacyidea_phone("plain");
+    state.set("PUSH_CHALLENGE_PROMPT", "Bitte bestätigen");
+    assert_eq!(trigger(&mut state, &[]).1, "Bitte bestätigen");
 }
 
 #[test]

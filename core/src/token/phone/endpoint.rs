@@ -1,0 +1,34 @@
+//! Detects a pairing URL that leads to an endpoint which the app cannot use.
+
+use crate::decision::Refusal;
+
+/// The pairing endpoint for LinOTP's app.
+pub(in crate::token) const LINOTP_PAIRING: &str = "/validate/pair";
+/// The only endpoint that the privacyIDEA Authenticator uses.
+pub(in crate::token) const PRIVACYIDEA_PAIRING: &str = "/ttype/push";
+
+/// The endpoints that are likely to be entered as a callback URL.
+const KNOWN_ENDPOINTS: [&str; 9] = [
+    LINOTP_PAIRING,
+    PRIVACYIDEA_PAIRING,
+    "/validate/accept_transaction",
+    "/validate/reject_transaction",
+    "/validate/check",
+    "/validate/check_s",
+    "/validate/check_t",
+    "/validate/check_status",
+    "/validate/simplecheck",
+];
+
+/// Fails if `url` names a known endpoint other than `expected`. Unknown paths are allowed, because a reverse proxy may
+/// rewrite them.
+pub(in crate::token) fn check(action: &str, url: Option<&str>, expected: &str) -> Result<(), Refusal> {
+    let without_query = url.and_then(|url| url.split(['?', '#']).next()).unwrap_or_default();
+    let normalized = without_query.trim_end_matches('/').to_ascii_lowercase();
+    match KNOWN_ENDPOINTS.into_iter().find(|endpoint| normalized.ends_with(endpoint)) {
+        Some(found) if found != expected => Err(Refusal::Other(format!(
+            "policy action {action}: this token's app pairs at {expected}, but the URL leads to {found}"
+        ))),
+        Some(_) | None => Ok(()),
+    }
+}
