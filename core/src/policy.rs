@@ -8,6 +8,7 @@
 //! Start reading at [`PolicySet`], then [`query`].
 
 pub mod action_syntax;
+pub mod app_support;
 pub mod catalogue;
 pub mod condition;
 #[cfg(test)]

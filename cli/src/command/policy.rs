@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, PoliciesPreview, Policy as PolicyEntry, PolicyFilter, PolicyQuestion};
-use tessera_core::policy::Scope;
+use tessera_core::policy::{Scope, app_support, import_export};
 use tessera_core::text_encoding::decode_text;
 
 use super::realm;
@@ -83,7 +83,7 @@ pub(crate) struct Set {
     /// Users or administrators the policy applies to, separated by commas
     #[arg(long, visible_alias = "admin", value_name = "LOGIN", default_value = "*")]
     owner: String,
-    /// Client addresses and networks the policy applies to, separated by commas
+    /// Client addresses, networks or `nas:IDENTIFIER` entries, separated by commas
     #[arg(long, default_value = "*")]
     client: String,
     /// When the policy applies, as minute, hour, day, month, weekday and year; empty means always
@@ -147,7 +147,7 @@ pub(crate) struct Check {
     /// Realm of the request
     #[arg(long, default_value = "")]
     realm: String,
-    /// Client address of the request
+    /// Client address of the request, `nas:IDENTIFIER`, or both
     #[arg(long, default_value = "")]
     client: String,
 }
@@ -233,7 +233,14 @@ impl Set {
         let name = &policy.name;
         output::result(format, &format!("policy {name} set"), &json!({ "name": name }))?;
         warning.iter().flat_map(|text| text.lines()).for_each(output::note);
+        warn_about_apps(name, &policy.scope, &policy.action);
         Ok(())
+    }
+}
+
+fn warn_about_apps(name: &str, scope: &str, actions: &str) {
+    if let Some(warning) = app_support::warning(scope, actions) {
+        output::note(&format!("warning: policy {name} sets {warning}"));
     }
 }
 
@@ -298,6 +305,10 @@ impl Import {
         let content =
             std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
         let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
+        // The server reports syntax errors.
+        for (name, policy) in import_export::import(&text).unwrap_or_default() {
+            warn_about_apps(&name, &policy.scope, &policy.action);
+        }
         if self.dry_run {
             let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;
             let format_group = |description: &str, names: &[String]| {

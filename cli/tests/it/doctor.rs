@@ -116,3 +116,22 @@ fn each_printed_fix_removes_its_finding() {
         stdout(&shell.command("tessera doctor")).contains("Unreachable: node 3")
     });
 }
+
+#[test]
+fn commands_warn_about_otp_parameters_that_some_apps_ignore() {
+    let temp = tempfile::tempdir().unwrap();
+    let cluster = DevCluster::start(temp.path(), "site", 1);
+    let shell = Shell(&cluster);
+    shell.run(&format!("tessera login --user admin --password '{PASSWORD}'"));
+    for (line, warns) in [
+        ("tessera policy set apps --scope selfservice --action totp_timestep=30", false),
+        ("tessera policy set apps --scope selfservice --action totp_timestep=60", true),
+        ("tessera policy export > apps.cfg && tessera policy import apps.cfg", true),
+        ("tessera token init --type totp", false),
+        ("tessera token init --type totp --hashlib sha256", true),
+    ] {
+        let output = shell.command(line);
+        assert_eq!((output.status.success(), stderr(&output).contains("Microsoft")), (true, warns), "{line}");
+    }
+    assert!(codes(&shell.doctor().1).contains(&"nondefault_otp_parameters"));
+}

@@ -88,6 +88,42 @@ pub struct Otpauth<'a> {
     pub account: &'a str,
 }
 
+/// The parameters that an app needs in addition to the key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OtpParameters {
+    pub digits: u32,
+    pub hash: HashAlgorithm,
+    /// The time step in seconds, or `None` for HOTP.
+    pub period: Option<u64>,
+}
+
+impl OtpParameters {
+    /// Reads the parameters as an app would. Returns `None` unless the URI is for TOTP or HOTP.
+    #[must_use]
+    pub fn from_uri(uri: &str) -> Option<Self> {
+        let (kind, rest) = uri.strip_prefix("otpauth://")?.split_once('/')?;
+        let (_, query) = rest.split_once('?')?;
+        let parameter = |prefix: &str| query.split('&').find_map(|pair| pair.strip_prefix(prefix));
+        let period = match kind {
+            "totp" => Some(parameter("period=").unwrap_or("30").parse().ok()?),
+            "hotp" => None,
+            _ => return None,
+        };
+        let hash = match parameter("algorithm=") {
+            Some("SHA256") => HashAlgorithm::Sha256,
+            Some("SHA512") => HashAlgorithm::Sha512,
+            _ => HashAlgorithm::Sha1,
+        };
+        Some(Self { digits: parameter("digits=").unwrap_or("6").parse().ok()?, hash, period })
+    }
+
+    /// Returns true for the defaults of the URI format. Some apps use them regardless of what the URI says.
+    #[must_use]
+    pub const fn is_default(self) -> bool {
+        matches!(self, Self { digits: 6, hash: HashAlgorithm::Sha1, period: None | Some(30) })
+    }
+}
+
 /// Builds the URI, which contains the seed.
 ///
 /// Google's "Key Uri Format" reserves the colon as the separator between issuer and account. Apps reject or misread

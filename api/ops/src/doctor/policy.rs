@@ -53,6 +53,10 @@ impl RiskyPolicy<'_> {
             PolicyRisk::Passthru { .. } | PolicyRisk::Autoenrollment | PolicyRisk::SelfservicePassOnNoToken
         );
         let condition = match is_rollout {
+            false if *risk == PolicyRisk::NondefaultOtpParameters => language.say(
+                " unless all users have an app such as Aegis, FreeOTP or 2FAS",
+                ", sofern nicht alle Benutzer eine App wie Aegis, FreeOTP oder 2FAS haben",
+            ),
             true => language.say(" once its users have tokens", ", sobald ihre Benutzer Token haben"),
             false => "",
         };
@@ -111,6 +115,10 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
         PolicyRisk::StaticEnrollment => language.say(
             "lets users enroll a static password as a token",
             "lässt Benutzer ein Token einrichten, das nur aus einem festen Passwort besteht",
+        ),
+        PolicyRisk::NondefaultOtpParameters => language.say(
+            "creates tokens for which Microsoft Authenticator and some other apps show wrong codes",
+            "erzeugt Token, für die Microsoft Authenticator und einige andere Apps falsche Codes anzeigen",
         ),
         PolicyRisk::SharedPairingKey => language.say(
             "makes qr and push tokens share one server key, so only the serial protects a pairing",

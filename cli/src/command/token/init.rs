@@ -3,6 +3,8 @@
 use clap::Args;
 use serde_json::{Map, Value, json};
 use tessera_client::{Client, InitRequest, Secret};
+use tessera_core::algo::otpauth::OtpParameters;
+use tessera_core::policy::app_support::APP_WARNING;
 
 use super::list::by_serial;
 use super::{OwnerOptions, TYPES, terminal_qr};
@@ -184,6 +186,11 @@ impl Init {
         let display = |secret: &Option<Secret>| secret.as_ref().map(|secret| secret.expose().to_owned());
         let (seed, url) = (display(&token.otpkey), display(&token.enrollment_url));
         let extra_fields = extra_fields(&token.detail);
+        let parameters = url.as_deref().and_then(OtpParameters::from_uri);
+        // A supplied seed usually belongs to a hardware token.
+        if request.genkey && parameters.is_some_and(|parameters| !parameters.is_default()) {
+            output::note(&format!("warning: {APP_WARNING}"));
+        }
         match format {
             Format::Json => {
                 let mut display = json!({ "serial": token.serial, "otpkey": seed, "enrollment_url": url });

@@ -11,20 +11,21 @@ use serde_json::{Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, File, Flag, Number, OneOf, Param, Text, optional, path_param, required, value,
+    value_with_detail,
 };
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::{Params, invalid};
-use tessera_api_http::reply::{self, Members, Reply, escape, xml_failure, xml_success};
+use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
     ListPolicies, PolicyCheckResult, SetPolicy, SortBy,
 };
 use tessera_core::decision::Refusal;
-use tessera_core::policy::Policy;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::Applicability;
 use tessera_core::policy::value::ValueType as ValueKind;
+use tessera_core::policy::{Policy, app_support};
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user::PolicyName;
 
@@ -107,17 +108,19 @@ const FILTER: &[Param] = &[
 ];
 
 pub(crate) const SET_POLICY: Doc =
-    Doc::new("Creates or updates a policy.", &[value::<Members<Members<bool>>>()]).takes(&[&[
-        required("name", Text, "policy name"),
-        required("action", Text, "comma-separated actions"),
-        required("scope", Text, "scope"),
-        required("realm", Text, "comma-separated realms"),
-        optional("user", Text, "comma-separated users"),
-        optional("client", Text, "comma-separated addresses and networks"),
-        optional("time", Text, "time windows"),
-        optional("active", Flag, "whether the policy is active"),
-        ENFORCE,
-    ]]);
+    Doc::new("Creates or updates a policy.", &[value_with_detail::<Members<Members<bool>>, Message>()])
+        .notes("`detail.message` warns about OTP parameters that some apps ignore.")
+        .takes(&[&[
+            required("name", Text, "policy name"),
+            required("action", Text, "comma-separated actions"),
+            required("scope", Text, "scope"),
+            required("realm", Text, "comma-separated realms"),
+            optional("user", Text, "comma-separated users"),
+            optional("client", Text, "comma-separated addresses, networks and `nas:IDENTIFIER` entries"),
+            optional("time", Text, "time windows"),
+            optional("active", Flag, "whether the policy is active"),
+            ENFORCE,
+        ]]);
 
 pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -132,9 +135,13 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
         active: raw_param(params, "active"),
         enforce: is_forced(params),
     };
+    let warning = app_support::warning(
+        request.scope.as_deref().unwrap_or_default(),
+        request.action.as_deref().unwrap_or_default(),
+    );
     let name = call.run(request).await?;
     let stored = Members(FIELDS.map(|field| (field.to_owned(), true)).to_vec());
-    Ok(reply::value(Members(vec![(format!("setPolicy {name}"), stored)])))
+    Ok(reply::success(Members(vec![(format!("setPolicy {name}"), stored)]), 1, warning.map(Message::new)))
 }
 
 pub(crate) const DEL_POLICY: Doc =
@@ -269,7 +276,7 @@ pub(crate) const CHECK_POLICY: Doc =
         required("realm", Text, "the user's realm"),
         required("scope", Text, "scope"),
         required("action", Text, "action"),
-        required("client", Text, "the client's address"),
+        required("client", Text, "the client's address, `nas:IDENTIFIER`, or both"),
     ]]);
 
 pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
@@ -312,7 +319,7 @@ pub(crate) const EXPLAIN_POLICY: Doc =
             required("action", Text, "action"),
             optional("user", Text, "username"),
             optional("realm", Text, "the user's realm"),
-            optional("client", Text, "the client's address"),
+            optional("client", Text, "the client's address, `nas:IDENTIFIER`, or both"),
             optional(
                 "draft",
                 Text,

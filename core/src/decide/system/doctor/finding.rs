@@ -1,8 +1,10 @@
 //! Findings, with their codes and severities.
 
+use crate::fields::ignored_settings::IgnoredSetting;
+use crate::record::Channel;
 use crate::settings::security;
 use crate::time::UnixMillis;
-use crate::user::{AdminLogin, PolicyName, RadiusClientName, RealmName, ResolverName, Serial};
+use crate::user::{AdminLogin, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial};
 
 /// A certificate that expires within this many days is a serious finding. The margin allows for holidays.
 const EXPIRY_SERIOUS_DAYS: i64 = 7;
@@ -78,6 +80,11 @@ pub enum Finding {
     },
     /// These nodes are unreachable, so their certificates were not checked.
     NodesUnreachable(Vec<u64>),
+    IgnoredProviderSettings {
+        channel: Channel,
+        name: ProviderName,
+        settings: Vec<IgnoredSetting>,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,6 +112,8 @@ pub enum PolicyRisk {
     StaticEnrollment,
     /// The policy sets the `partition` action.
     SharedPairingKey,
+    /// The policy sets a hash, OTP length or time step that some authenticator apps ignore.
+    NondefaultOtpParameters,
 }
 
 /// A realm listed in a policy, and another realm that shares a resolver with it.
@@ -178,6 +187,7 @@ impl Finding {
                 PolicyRisk::FreshFactorOff { .. } => "fresh_factor_off",
                 PolicyRisk::StaticEnrollment => "static_token_enrollment",
                 PolicyRisk::SharedPairingKey => "shared_pairing_key",
+                PolicyRisk::NondefaultOtpParameters => "nondefault_otp_parameters",
             },
             Self::AdminMfaMissing { .. } => "admin_mfa_missing",
             Self::AdminMfaOverridden { .. } => "admin_mfa_overridden",
@@ -200,6 +210,7 @@ impl Finding {
             Self::NoRecentBackup(_) => "no_recent_backup",
             Self::NoSpareVoter { .. } => "no_spare_voter",
             Self::NodesUnreachable(_) => "node_unreachable",
+            Self::IgnoredProviderSettings { .. } => "provider_settings_ignored",
         }
     }
 
@@ -219,6 +230,7 @@ impl Finding {
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
             Self::AdminsUnchecked(_)
             | Self::StaticTokens(_)
+            | Self::IgnoredProviderSettings { .. }
             | Self::NoRecentBackup(_)
             | Self::NoSpareVoter { .. }
             | Self::NodesUnreachable(_) => false,
@@ -238,6 +250,7 @@ impl PolicyRisk {
             Self::Autoenrollment
             | Self::SelfservicePassOnNoToken
             | Self::EnrollmentWithoutMfa { .. }
+            | Self::NondefaultOtpParameters
             | Self::SharedPairingKey => false,
         }
     }

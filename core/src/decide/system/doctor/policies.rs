@@ -3,6 +3,7 @@
 use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
 use crate::configuration::Configuration;
 use crate::policy::action_syntax::ActionMap;
+use crate::policy::app_support::nondefault_otp_actions;
 use crate::policy::catalogue::{Action, authentication, enrollment, selfservice};
 use crate::policy::condition::Specificity;
 use crate::policy::condition::user::UserCoverage;
@@ -57,7 +58,7 @@ pub(super) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
     name
 }
 
-/// Reports policies that allow a login or an enrollment with only a password.
+/// Reports policies that allow a login or an enrollment with only a password, or that break some apps.
 pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let policies = &configuration.policies;
@@ -135,6 +136,10 @@ fn selfservice_risks<'a>(
     if !rights.is_empty() {
         risks.push((PolicyRisk::StaticEnrollment, rights));
     }
+    let actions = nondefault_otp_actions(&policy.fields.scope, &policy.fields.action);
+    if !actions.is_empty() {
+        risks.push((PolicyRisk::NondefaultOtpParameters, actions));
+    }
     risks
 }
 
@@ -156,6 +161,7 @@ const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
         PolicyRisk::AutoassignmentWithoutPassword
         | PolicyRisk::FreshFactorOff { .. }
         | PolicyRisk::StaticEnrollment
+        | PolicyRisk::NondefaultOtpParameters
         | PolicyRisk::SharedPairingKey => false,
     }
 }

@@ -76,6 +76,12 @@ fn reports_active_password_only_policies() {
         ("selfservice", "mfa_login, fresh_factor=0s", "fresh_factor_off"),
         ("selfservice", "mfa_login, enrollSPASS", "static_token_enrollment!"),
         ("selfservice", "mfa_login, enrollPW", "static_token_enrollment!"),
+        ("selfservice", "totp_hashlib=2", "nondefault_otp_parameters"),
+        ("selfservice", "totp_otplen=8", "nondefault_otp_parameters"),
+        ("selfservice", "totp_timestep=60", "nondefault_otp_parameters"),
+        ("selfservice", "hmac_hashlib=3", "nondefault_otp_parameters"),
+        ("selfservice", "hmac_otplen=8", "nondefault_otp_parameters"),
+        ("selfservice", "totp_hashlib=1, totp_otplen=6, totp_timestep=30", ""),
     ] {
         let mut state = hardened();
         store(&mut state, "p", policy(scope, action));
