@@ -213,6 +213,7 @@ const RARER_TASKS = [
       await user.signIn(login);
       await user.press("Confirm on my phone");
       await letter();
+      await user.expectText("pull its list down");
       await phone.decline();
       await user.expectText("The request was declined");
       await user.press("Confirm on my phone");

@@ -12,9 +12,10 @@ async fn form(server: &Server, admin: &Admin<'_>, path: &str, fields: &str) -> T
     server.send(request.body(body.into()).unwrap()).await
 }
 
+/// Returns the redirect URL, without the signature of its flash message.
 fn redirect_target(answer: &TestResponse) -> &str {
     assert_eq!(answer.status, StatusCode::SEE_OTHER, "{}", answer.text());
-    answer.headers["location"].to_str().unwrap()
+    answer.headers["location"].to_str().unwrap().split("&sig=").next().unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -195,4 +196,63 @@ async fn administrators_need_an_otp_if_a_policy_requires_it() {
     assert!(
         redirect_target(&server.send(request.body("".into()).unwrap()).await).starts_with("/manage/login")
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn notices_appear_only_for_actions_of_the_same_session() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.enroll("A1", "").await;
+    let disabled = form(&server, &admin, "/manage/tokens/A1", "action=disable").await;
+    let link = disabled.headers["location"].to_str().unwrap();
+    assert!(admin.get(link).await.text().contains("A1 disabled"));
+    assert!(!server.admin().await.get(link).await.text().contains("A1 disabled"));
+    for (link, text) in [
+        (link.replace("about=A1", "about=HELLO").as_str(), "HELLO"),
+        (&link.replace("did=disable", "did=remove"), "A1 deleted"),
+        (&format!("{link}&count=9"), "9 tokens disabled"),
+        ("/manage/tokens?did=save&about=HELLO", "HELLO"),
+        ("/manage/policies?did=remove&about=HELLO", "HELLO"),
+        ("/manage/stores/pwres?did=move&about=HELLO", "HELLO"),
+        ("/manage/administrators?ask=remove&about=HELLO", "HELLO"),
+        ("/manage/keys?ask=revoke&about=HELLO", "HELLO"),
+    ] {
+        let page = admin.get(link).await;
+        assert_eq!((page.status, page.text().contains(text)), (StatusCode::OK, false), "{link}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn enrollment_pages_explain_what_the_app_needs() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.post("/system/setDefault", "DefaultOtpLen=8").await.value();
+    for policy in [
+        "name=app&scope=enrollment&action=push_app=privacyidea",
+        "name=url&scope=authentication&action=pushtoken_pairing_callback_url=https://otp.example.com/ttype/push",
+    ] {
+        admin.post("/system/setPolicy", &format!("{policy}&realm=*&user=*&client=*")).await.value();
+    }
+    for (token_type, texts) in [
+        ("totp", ["Use Aegis", "SHA-1, 8 digits, 30 seconds", "data-digits=\"8\""]),
+        ("push", ["public CA", "pull its list down", "Enable polling"]),
+    ] {
+        let fields = format!("action=create&type={token_type}&user=alice&realm=myrealm");
+        let page = form(&server, &admin, "/manage/tokens/new", &fields).await.text();
+        assert!(texts.iter().all(|text| page.contains(text)), "{page}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn policies_that_some_apps_ignore_get_a_warning() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    for (action, warns) in [("totp_hashlib=1", false), ("totp_hashlib=2", true)] {
+        let reply = admin
+            .post("/system/setPolicy", &format!("name=apps&scope=selfservice&realm=*&action={action}"))
+            .await;
+        for response in [reply, admin.get("/manage/policies/apps").await] {
+            assert_eq!(response.text().contains("Microsoft Authenticator"), warns, "{action}");
+        }
+    }
 }

@@ -1,6 +1,7 @@
 //! Reusable UI components.
 
 pub(crate) mod audit_event;
+pub(crate) mod authenticator;
 pub(crate) mod breadcrumbs;
 pub(crate) mod form;
 mod icon;

@@ -116,3 +116,32 @@ async fn linotp_application_is_served_from_a_directory() {
         assert_eq!(server.get(path).await.status, 404, "{path}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn setup_page_names_suitable_apps_and_their_settings() {
+    let server = Server::start().await;
+    let site = Browser::open(vec![&server]).await;
+    site.policy("enrollment", "push_app=privacyidea").await;
+    site.policy("authentication", "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push").await;
+    let signed_in = server.post("/selfservice/login", &format!("username=alice&password={PASSWORD}")).await;
+    let cookie = format!("__Host-tessera={}", signed_in.cookie("__Host-tessera").unwrap());
+    let home = Request::get("/selfservice/").header("cookie", &cookie).body(Body::empty()).unwrap();
+    let home = server.send(home).await.text();
+    let csrf = home.split("name=\"csrf_token\" value=\"").nth(1).unwrap().split('"').next().unwrap();
+    for (token_type, actions, text, suits_any_app) in [
+        ("totp", "enrollTOTP", "SHA-1, 6 digits, 30 seconds", true),
+        ("totp", "enrollTOTP, totp_hashlib=2", "SHA-256, 6 digits, 30 seconds", false),
+        ("totp", "enrollTOTP, totp_otplen=8", "SHA-1, 8 digits, 30 seconds", false),
+        ("totp", "enrollTOTP, totp_timestep=60", "SHA-1, 6 digits, 60 seconds", false),
+        ("hmac", "enrollHMAC", "(HOTP), SHA-1, 6 digits", false),
+        ("hmac", "enrollHMAC, hmac_hashlib=3", "(HOTP), SHA-512, 6 digits", false),
+        ("push", "enrollPUSH, activate_PushToken", "pull its list down", false),
+    ] {
+        site.allow(actions).await;
+        let request =
+            form(&format!("/selfservice/new/{token_type}"), &cookie, &format!("do=begin&csrf_token={csrf}"));
+        let page = server.send(request).await.text();
+        assert!(page.contains(text), "{actions}: {page}");
+        assert_eq!(page.contains("Microsoft Authenticator"), suits_any_app, "{actions}");
+    }
+}

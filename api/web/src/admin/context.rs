@@ -12,7 +12,7 @@ use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 
-use super::flash;
+use super::flash::{self, Flash, session_csrf};
 use super::health_cache::HealthCache;
 use crate::components::{Timestamp, Tone};
 use crate::layout::{AdminLayout, Health, Notice, Section};
@@ -45,7 +45,7 @@ impl AdminContext {
         };
         Ok(Self {
             language: call.page_request.language,
-            csrf: call.session.as_ref().map(|session| session.claims.csrf.clone()).unwrap_or_default(),
+            csrf: session_csrf(call).to_owned(),
             rights,
             now: call.shared.node.store().now(),
             section,
@@ -99,14 +99,7 @@ impl AdminContext {
 
     /// Renders the page with the flash message from the previous form, if any.
     pub(crate) fn page_with_flash(&self, call: &Call, title: &str, content: &Markup) -> Reply {
-        let param = |name| call.params.text(name).unwrap_or_default();
-        match flash::message(
-            self.language,
-            &self.csrf,
-            param("did"),
-            param("about"),
-            call.params.text("count"),
-        ) {
+        match Flash::read(call).and_then(|flash| flash::message(self.language, &self.csrf, &flash)) {
             Some((text, undo)) => {
                 self.page(title, content, Some(Notice { tone: Tone::Success, text: &text, undo }))
             }

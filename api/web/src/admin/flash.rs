@@ -1,10 +1,13 @@
-//! Flash messages, shown on the page that follows a form submission. The URL carries a keyword from a fixed list rather
-//! than the message itself.
+//! Flash messages, shown on the page that follows a form submission. The URL carries a keyword and its subject. They are
+//! signed with the session's CSRF token, so that a crafted link cannot show a message or an undo button.
 
+use data_encoding::BASE64URL_NOPAD;
 use maud::Markup;
+use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
+use tessera_core::secret::{constant_time_eq, hmac_sha256};
 
 use crate::components::Form;
 use crate::components::form::url_encode;
@@ -17,13 +20,39 @@ pub(crate) struct Flash<'a> {
     pub(crate) count: usize,
 }
 
-impl Flash<'_> {
+pub(crate) fn session_csrf(call: &Call) -> &str {
+    call.session.as_ref().map_or("", |session| session.claims.csrf.as_str())
+}
+
+impl<'a> Flash<'a> {
+    /// Reads the message from the query string. Returns `None` unless this session signed it.
+    pub(crate) fn read(call: &'a Call) -> Option<Self> {
+        let (params, csrf) = (&call.params, session_csrf(call));
+        let flash = Self {
+            action: params.text("did")?,
+            subject: params.text("about").unwrap_or_default(),
+            count: params.text("count").unwrap_or("1").parse().ok()?,
+        };
+        let is_signed = constant_time_eq(params.text("sig")?.as_bytes(), flash.signature(csrf).as_bytes());
+        (is_signed && !csrf.is_empty()).then_some(flash)
+    }
+
+    fn signature(&self, csrf: &str) -> String {
+        let text = format!("flash {} {} {}", url_encode(self.action), url_encode(self.subject), self.count);
+        BASE64URL_NOPAD.encode(&hmac_sha256(csrf.as_bytes(), &[text.as_bytes()]))
+    }
+
     /// Redirects to `page` with this message in the query string.
-    pub(crate) fn redirect_to(&self, page: &str) -> Reply {
+    pub(crate) fn redirect_to(&self, call: &Call, page: &str) -> Reply {
+        self.redirect_in_session(session_csrf(call), page)
+    }
+
+    /// Like [`Self::redirect_to`], for the session with this CSRF token.
+    pub(crate) fn redirect_in_session(&self, csrf: &str, page: &str) -> Reply {
         let (page, old_query) = page.split_once('?').unwrap_or((page, ""));
         let retained_params = old_query.split('&').filter(|pair| {
             !pair.is_empty()
-                && !["did=", "about=", "count=", "ask="].iter().any(|name| pair.starts_with(name))
+                && !["did=", "about=", "count=", "sig=", "ask="].iter().any(|name| pair.starts_with(name))
         });
         let mut pairs: Vec<String> = retained_params.map(str::to_owned).collect();
         pairs.push(format!("did={}", url_encode(self.action)));
@@ -33,19 +62,15 @@ impl Flash<'_> {
         if self.count != 1 {
             pairs.push(format!("count={}", self.count));
         }
+        pairs.push(format!("sig={}", self.signature(csrf)));
         see_other(&format!("{page}?{}", pairs.join("&")))
     }
 }
 
 /// Returns the message and, for reversible actions, an undo button.
-pub(crate) fn message(
-    language: Language,
-    csrf: &str,
-    keyword: &str,
-    subject: &str,
-    count: Option<&str>,
-) -> Option<(String, Option<Markup>)> {
-    let (english, german, opposite) = match keyword {
+pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Option<(String, Option<Markup>)> {
+    let Flash { action, subject, count } = *flash;
+    let (english, german, opposite) = match action {
         "unlock" => ("unlocked", "entsperrt", ""),
         "enable" => ("enabled", "aktiviert", "disable"),
         "disable" => ("disabled", "deaktiviert", "enable"),
@@ -77,7 +102,6 @@ pub(crate) fn message(
         _ => return None,
     };
     let label = language.say(english, german);
-    let count = count.and_then(|count| count.parse::<u64>().ok()).unwrap_or(1);
     let text = match count {
         1 => format!("{subject} {label}"),
         _ => say!(language, "{count} tokens {label}", "{count} Token {label}"),
@@ -97,7 +121,8 @@ mod tests {
     fn offers_undo_only_for_a_single_token() {
         for (action, expected) in [("enable", true), ("disable", true), ("block", false), ("unblock", false)]
         {
-            let (_, undo) = message(Language::English, "c", action, "x", None).unwrap();
+            let (_, undo) =
+                message(Language::English, "c", &Flash { action, subject: "x", count: 1 }).unwrap();
             assert_eq!(undo.is_some(), expected, "{action}");
         }
     }

@@ -27,6 +27,7 @@ use crate::policy::value::ValueType;
 use crate::record::{EntryPoint, Pin, SessionStage, TokenType, TokenV1};
 use crate::settings::LastAccess;
 use crate::token::LoginModes;
+use crate::token::push::uses_privacyidea_app;
 use crate::user::Serial;
 
 /// Prefixes of token info keys to hide, because they describe servers or could be used to hijack an enrollment.
@@ -81,6 +82,8 @@ pub struct OwnToken {
     /// The reason the token cannot be used to sign in, if any.
     pub unusable_reason: Option<UnusableReason>,
     pub has_pin: bool,
+    /// Whether the token, or its forward target, is paired with the privacyIDEA Authenticator.
+    pub uses_privacyidea_app: bool,
     pub codes_left: Option<usize>,
 }
 
@@ -252,6 +255,7 @@ fn to_own_tokens(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> V
             row,
             token_type: token.token_type,
             effective_type: effective_token(cx, &token).token_type,
+            uses_privacyidea_app: uses_privacyidea_app(&effective_token(cx, &token).info),
             pairing_state: rules.pending_state(&token.info).map(str::to_owned),
             is_unconfirmed: is_unverified(&token.info),
             is_pending: is_pending(&token),

@@ -78,9 +78,8 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             let old = call.params.take_secret("old_password");
             call.run_as("tools/setPassword", ChangeOwnPassword { old, new: password.clone() }).await?;
             let login = local_admin_username(call).unwrap_or_default().to_owned();
-            let next = Flash { action: "password", subject: &login, count: 1 }.redirect_to(PAGE);
             let request = AdminLogin { login, password: password.unwrap_or_default() };
-            return sign_in_again(call, request, next).await;
+            return sign_in_again(call, request).await;
         }
         "remove" => {
             call.run_as("admins/remove", RemoveAdmin { login }).await?;
@@ -88,18 +87,22 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
-    Ok(Flash { action: flash_action, subject: username, count: 1 }.redirect_to(PAGE))
+    Ok(Flash { action: flash_action, subject: username, count: 1 }.redirect_to(call, PAGE))
 }
 
 /// Starts a new session, because changing the password ended the current one.
-async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<Reply, Failure> {
+async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failure> {
     let Some(admin) = call.run_as("admin/login", request).await? else {
         return Ok(see_other("/manage/login"));
     };
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     Ok(match session::begin(&*state, &shared.node.keyring(), &admin, now, shared.settings.lifetime()) {
-        Ok((issued, names)) => shared.settings.cookies().set(next, &names, &issued.token, &issued.csrf),
+        Ok((issued, names)) => {
+            let flash = Flash { action: "password", subject: &admin.administrator.login, count: 1 };
+            let redirect = flash.redirect_in_session(&issued.csrf, PAGE);
+            shared.settings.cookies().set(redirect, &names, &issued.token, &issued.csrf)
+        }
         Err(_) => see_other("/manage/login"),
     })
 }
@@ -117,10 +120,14 @@ async fn render_page(
         true => (local_admins(call).await?, admin_resolvers(call, &ctx).await?),
         false => (Vec::new(), Vec::new()),
     };
+    // A link must not put arbitrary text into a dialog.
+    let is_unknown = matches!(dialog, Dialog::Password | Dialog::Remove)
+        && problem.is_none()
+        && locals.iter().all(|local| local.login != username);
     let page = AdministratorsPage {
         locals: &locals,
         resolvers: &resolvers,
-        dialog,
+        dialog: if is_unknown { Dialog::Closed } else { dialog },
         username,
         problem: problem.as_deref(),
         may_write: ctx.may("system/write"),

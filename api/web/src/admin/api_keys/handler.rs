@@ -73,7 +73,7 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
             if !call.run_as("admins/keys/revoke", RevokeApiKey { name: Some(name.clone()) }).await? {
                 return Err(Refusal::Other(format!("API key '{name}' not found")).into());
             }
-            Ok(Flash { action: "revoke", subject: name, count: 1 }.redirect_to(PAGE))
+            Ok(Flash { action: "revoke", subject: name, count: 1 }.redirect_to(call, PAGE))
         }
         Dialog::Closed => Err(Refusal::Other("unknown action".to_owned()).into()),
     }
@@ -95,6 +95,9 @@ async fn render_page(call: &Call, dialog: &Dialog, problem: Option<String>) -> R
             last_used: last.map(|at| ctx.timestamp(call, at)),
         });
     }
+    // A link must not put arbitrary text into a dialog.
+    let is_unknown = matches!(dialog, Dialog::Revoke(name) if keys.iter().all(|key| key.name != *name));
+    let dialog = if is_unknown && problem.is_none() { &Dialog::Closed } else { dialog };
     let page = ApiKeysPage {
         keys: &keys,
         lookback_days: may_view.then_some(LOOKBACK_DAYS),

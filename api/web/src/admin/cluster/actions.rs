@@ -66,7 +66,7 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
         0 => call.page_request.language.say("All nodes", "Alle Knoten"),
         _ => call.page_request.language.say("All reachable nodes", "Alle erreichbaren Knoten"),
     };
-    Ok(Flash { action: "compare", subject, count: 1 }.redirect_to(PAGE))
+    Ok(Flash { action: "compare", subject, count: 1 }.redirect_to(&call, PAGE))
 }
 
 /// Redirects with a flash message on success, or renders the page with the error.
@@ -79,7 +79,7 @@ async fn report_result(
     match result {
         Ok(()) => {
             let target = say!(call.page_request.language, "Node {node}", "Knoten {node}");
-            Ok(Flash { action, subject: &target, count: 1 }.redirect_to(PAGE))
+            Ok(Flash { action, subject: &target, count: 1 }.redirect_to(call, PAGE))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(call, Some(&message(&refusal))).await

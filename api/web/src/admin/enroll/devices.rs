@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::components::token::{code_list, passkey_errors};
-use crate::components::{Icon, Timestamp, hidden};
+use crate::components::{Icon, Timestamp, authenticator, hidden};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pairing<'a> {
@@ -19,6 +19,11 @@ pub(crate) struct Pairing<'a> {
 
 impl Pairing<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
+        let is_privacyidea = authenticator::is_privacyidea_link(self.url);
+        let certificate_hint = language.say(
+            "The pairing URL needs a certificate from a public CA. The app does not trust the cluster’s own CA.",
+            "Die Kopplungs-URL braucht ein Zertifikat einer öffentlichen CA. Der CA des Clusters vertraut die App nicht.",
+        );
         html! {
             div.work.person {
                 header.head { h1 { (language.say("Pair the phone", "Handy koppeln")) } }
@@ -26,6 +31,7 @@ impl Pairing<'_> {
                     li.card.step {
                         div.text {
                             h2 { (language.say("Scan the QR code with the app", "QR-Code mit der App scannen")) }
+                            p.soft { (authenticator::suitable_apps(language, self.url)) @if is_privacyidea { " " (certificate_hint) } }
                             p.soft { (language.say("The phone generates its own key. Its private key is never sent to the server.", "Das Handy erzeugt einen eigenen Schlüssel. Der private Schlüssel wird nie an den Server gesendet.")) }
                             p { a href=(self.url) { (language.say("Open the app on this device", "Die App auf diesem Gerät öffnen")) } }
                         }
@@ -35,6 +41,7 @@ impl Pairing<'_> {
                         div.text {
                             h2 { (language.say("Log in once", "Einmal anmelden")) }
                             p.soft { (say!(language, "{0} is activated once the phone has approved a login.", "{0} wird aktiviert, sobald das Handy eine Anmeldung bestätigt hat.", self.serial)) }
+                            @if is_privacyidea { p.soft { (authenticator::refresh_hint(language)) } }
                         }
                     }
                 }

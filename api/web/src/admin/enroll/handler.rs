@@ -6,6 +6,7 @@ use tessera_api_http::error::{Failure, message};
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, svg_uri};
 use tessera_api_ops::enroll_params;
+use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
@@ -55,14 +56,13 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
 
 /// Returns the new owner's username and realm.
 fn owner(call: &Call) -> (String, String) {
-    let user = call.params.text("user").unwrap_or_default().trim();
-    match call.params.non_empty("realm") {
-        Some(realm) => (user.to_owned(), realm.to_owned()),
-        None => {
-            let (login, realm) = user.rsplit_once('@').unwrap_or((user, ""));
-            (login.to_owned(), realm.to_owned())
-        }
-    }
+    let (user, configuration) = (call.user(), call.shared.node.configuration());
+    let Some(parsed) = user.parse(&configuration) else {
+        return (String::new(), user.realm().unwrap_or_default().to_owned());
+    };
+    let (login, _) = parsed.lookup_order();
+    let realm = parsed.realm.or_else(|| configuration.settings.default_realm());
+    (login.to_owned(), realm.map(|realm| realm.to_string()).unwrap_or_default())
 }
 
 async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
@@ -168,8 +168,9 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     let mut request = Init { verify: method.generates_codes().then_some(true), ..enroll_params::read(call)? };
     let has_seed = request.seed.provided.is_some();
     request.seed.generate |= method.generates_codes() && !has_seed;
-    let digits = request.otplen.unwrap_or(DEFAULT_DIGITS);
     let enrolled = call.run_as("admin/init", request).await?;
+    let parameters = enrolled.otpauth_url.as_ref().and_then(|url| OtpParameters::from_uri(url.expose()));
+    let digits = parameters.map_or(DEFAULT_DIGITS, |parameters| parameters.digits);
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
     let back = return_url(&login, &realm, serial);
@@ -199,7 +200,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
         let page = one_time_secrets_page(language, serial, &texts, &back);
         return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
     }
-    Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(&back))
+    Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(call, &back))
 }
 
 /// Creates a link that lets the user enroll the token remotely.
@@ -258,7 +259,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
         Ok(enrolled) => {
             let serial = enrolled.serial.as_str();
             let back = return_url(&login, &realm, serial);
-            return Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(&back));
+            return Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(call, &back));
         }
         Err(Failure::Refused { refusal, .. }) => message(&refusal),
         Err(other) => return Err(other),
@@ -308,7 +309,7 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
     let serial = otp_match.unwrap_or(submitted);
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
     call.run_as("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
-    Ok(Flash { action: "assign", subject: &serial, count: 1 }.redirect_to(&user_url(&realm, &login)))
+    Ok(Flash { action: "assign", subject: &serial, count: 1 }.redirect_to(call, &user_url(&realm, &login)))
 }
 
 /// Verifies the first code and activates the token, or shows the form again with an error.
@@ -318,7 +319,7 @@ async fn verify_first_code(call: &mut Call) -> Result<Reply, Failure> {
     let back = call.params.text("back").and_then(local_redirect).unwrap_or("/manage/tokens").to_owned();
     let digits = call.params.number("digits")?.unwrap_or(DEFAULT_DIGITS);
     if call.run_as("admin/verify", VerifyEnrollment { serial: Some(serial.clone()), otp }).await? {
-        return Ok(Flash { action: "create", subject: &serial, count: 1 }.redirect_to(&back));
+        return Ok(Flash { action: "create", subject: &serial, count: 1 }.redirect_to(call, &back));
     }
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let language = ctx.language;

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::components::form::{dropdown, text, url_encode};
-use crate::components::{Form, Icon, field, hidden};
+use crate::components::{Form, Icon, authenticator, field, hidden};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum EnrollMethod {
@@ -231,7 +231,7 @@ impl EnrollForm<'_> {
     fn type_specific_fields(&self, language: Language) -> Markup {
         match self.method {
             EnrollMethod::App => html! {
-                p.soft { (language.say("Works with any authenticator app, such as Google Authenticator, Microsoft Authenticator, Aegis or 2FAS.", "Funktioniert mit jeder Authenticator-App, etwa Google Authenticator, Microsoft Authenticator, Aegis oder 2FAS.")) }
+                p.soft { (language.say("An app on the phone shows a code. The next page lists suitable apps.", "Eine App auf dem Handy zeigt einen Code. Geeignete Apps nennt die nächste Seite.")) }
                 (advanced_options(language, true))
             },
             EnrollMethod::Hotp => html! {
@@ -338,6 +338,7 @@ fn advanced_options(language: Language, is_time_based: bool) -> Markup {
                         &dropdown("timeStep", &[("", default_label), ("30", "30"), ("60", "60")], "")))
                 }
             }
+            p.soft { (authenticator::parameter_warning(language)) }
         }
     }
 }
@@ -395,10 +396,11 @@ impl ScanPage<'_> {
                     li.card.step {
                         div.text {
                             h2 { (language.say("Add the account to the app", "Das Konto zur App hinzufügen")) }
-                            p.soft { (language.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie in der App auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) }
+                            p.soft { (authenticator::suitable_apps(language, self.url)) " " (language.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie in der App auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) }
                             details data-secret {
                                 summary { (language.say("Can’t scan the code?", "Scannen nicht möglich?")) }
                                 p { (language.say("Type this key into the app: ", "Diesen Schlüssel in die App eingeben: ")) span.code { (self.key) } }
+                                (authenticator::manual_settings(language, self.url))
                                 p { a href=(self.url) { (language.say("Open the app on this device", "Die App auf diesem Gerät öffnen")) } }
                             }
                         }

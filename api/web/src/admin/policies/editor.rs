@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::policy::PolicyField;
+use tessera_core::policy::app_support::nondefault_otp_actions;
 
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};
@@ -11,7 +12,7 @@ use super::dry_run::DryRun;
 use super::model::{FieldError, Policy};
 use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
-use crate::components::{Icon, button, field, hidden};
+use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden};
 
 /// The menu option that reveals a free-text input.
 pub(crate) const OTHER: &str = "…";
@@ -87,6 +88,7 @@ impl Editor<'_> {
                         (self.sentence(language, index, action)) } }
                     (self.available_actions(language))
                 }
+                (self.app_warning(language))
                 (self.dry_run_panel(language))
                 details.raw #as-text open[self.has_raw_field_errors()] {
                     summary { (language.say("Edit as text", "Als Text bearbeiten")) }
@@ -95,6 +97,16 @@ impl Editor<'_> {
                 (self.buttons(language))
             }
         }
+    }
+
+    fn app_warning(&self, language: Language) -> Markup {
+        if nondefault_otp_actions(&self.policy.scope, self.raw_actions).is_empty() {
+            return Markup::default();
+        }
+        let title =
+            language.say("Not every app supports these tokens", "Nicht jede App unterstützt diese Token");
+        Note { tone: Tone::Warn, title, text: authenticator::parameter_warning(language), buttons: None }
+            .inline()
     }
 
     fn header(&self, language: Language) -> Markup {
@@ -300,8 +312,8 @@ impl Editor<'_> {
             (raw_field("user", say("Comma-separated usernames. Use * for all, or the prefix ! to exclude.",
                 "Benutzernamen, durch Kommas getrennt. * für alle, ! davor zum Ausschließen."), &PolicyField::User, user))
             (raw_field("realm", say("Comma-separated realms. Use * for all.", "Realms, durch Kommas getrennt. * für alle."), &PolicyField::Realm, realm))
-            (raw_field("client", say("Comma-separated IP addresses and networks.",
-                "IP-Adressen und Netze, durch Kommas getrennt."), &PolicyField::Client, client))
+            (raw_field("client", say("Comma-separated IP addresses and networks. Add nas:NAME to match a NAS-Identifier.",
+                "IP-Adressen und Netze, durch Kommas getrennt. nas:NAME für einen NAS-Identifier."), &PolicyField::Client, client))
             (raw_field("time", say("Minute, hour, day, month, weekday, year. Separate time windows with semicolons.",
                 "Minute, Stunde, Tag, Monat, Wochentag, Jahr. Zeitfenster durch Semikolons trennen."), &PolicyField::Time, time))
             (field("t.active", "active", "", None, &dropdown("t.active", &[("True", "True"), ("False", "False")], active)))

@@ -130,7 +130,7 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
         .await
     {
         Ok(PolicyUpdateOutcome::Done) => {
-            Ok(Flash { action: "remove", subject: name, count: 1 }.redirect_to(view::ADDRESS))
+            Ok(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, view::ADDRESS))
         }
         // The policy was changed concurrently. Show the current version and ask for confirmation again.
         Ok(PolicyUpdateOutcome::Conflict(Some(_))) => Ok(see_other(&format!("{}?ask=remove", url(name)))),
@@ -185,7 +185,9 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
         )
         .await
     {
-        Ok(PolicyUpdateOutcome::Done) => Ok(Flash { action, subject: "", count: 1 }.redirect_to(&url(&name))),
+        Ok(PolicyUpdateOutcome::Done) => {
+            Ok(Flash { action, subject: "", count: 1 }.redirect_to(call, &url(&name)))
+        }
         Ok(PolicyUpdateOutcome::Conflict(current)) => {
             let texts =
                 current.as_ref().map(|current| convert::differences(&current.fields, &dry_run.policy.fields));
@@ -286,7 +288,7 @@ pub(super) fn page_with_flash(
 fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(String, Option<Markup>)> {
     let (language, name) = (ctx.language, policy.name.as_str());
     let undo = |action| Some(undo(language, name, &export([policy]), action, &ctx.csrf));
-    match (call.params.text("did")?, policy.fields.active) {
+    match (Flash::read(call)?.action, policy.fields.active) {
         ("save", _) => Some((say!(language, "{name} saved", "{name} gespeichert"), None)),
         ("off", false) => Some((say!(language, "{name} disabled", "{name} deaktiviert"), undo("on"))),
         ("on", true) => Some((say!(language, "{name} enabled", "{name} aktiviert"), undo("off"))),
@@ -294,14 +296,11 @@ fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(Str
     }
 }
 
-/// Returns the flash message for the list. The name comes from the URL and is untrusted, so it is validated.
 fn list_flash(call: &Call, ctx: &AdminContext) -> Option<String> {
     let language = ctx.language;
-    let name = call.params.text("about").unwrap_or_default();
-    let is_name = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
-    let count = call.params.text("count").map_or(Some(1), |count| count.parse::<u64>().ok())?;
-    match call.params.text("did")? {
-        "remove" if is_name => Some(say!(language, "{name} deleted", "{name} gelöscht")),
+    let Flash { action, subject: name, count } = Flash::read(call)?;
+    match action {
+        "remove" => Some(say!(language, "{name} deleted", "{name} gelöscht")),
         "import" if count == 1 => {
             Some(language.say("1 policy imported", "1 Richtlinie importiert").to_owned())
         }

@@ -34,7 +34,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         None => None,
         Some("forget") => match delete_old(&call).await {
             Ok((date, _)) => {
-                return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(PAGE));
+                return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(&call, PAGE));
             }
             Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => Some(message(&refusal)),
             Err(other) => return Err(other),

@@ -28,7 +28,7 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     match result {
         Ok(action) => {
             let target = Tab::Subscription.name(call.page_request.language);
-            Ok(Flash { action, subject: target, count: 1 }.redirect_to(Tab::Subscription.url()))
+            Ok(Flash { action, subject: target, count: 1 }.redirect_to(&call, Tab::Subscription.url()))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(&call, Some(message(&refusal))).await

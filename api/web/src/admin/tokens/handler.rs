@@ -84,7 +84,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         _ => actions::apply(call, action, serial).await?,
     }
     let page = if action == "remove" && back.is_empty() { "/manage/tokens" } else { page };
-    Ok(Flash { action, subject: serial, count: 1 }.redirect_to(page))
+    Ok(Flash { action, subject: serial, count: 1 }.redirect_to(call, page))
 }
 
 async fn token(call: &Call, serial: &str) -> Result<TokenRow, Failure> {

@@ -75,7 +75,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 /// `ANY /manage/users/{realm}/{login}`.
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
-    let (realm, login) = (call.path_param("realm").to_owned(), call.path_param("login").to_owned());
+    let realm = call.shared.node.configuration().canonical_realm(call.path_param("realm")).to_string();
+    let login = call.path_param("login").to_owned();
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
     if let Some(action) = call.params.owned("action") {
         return run_action(&call, &user, &action, &user_url(&realm, &login)).await;
@@ -83,7 +84,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let diagnosis = call.run_as("admin/why", Diagnose { user: user.clone(), client: None }).await?;
     let rows = tokens(&call, &user).await?;
-    let entry = entry(&call, &ctx, &user).await?;
+    let entry = entry(&call, &ctx, &UserParams { user: diagnosis.login.clone(), ..user.clone() }).await?;
     let login = diagnosis.login.as_str();
     let recent_events =
         recent_events::newest(&call, &ctx, &[(Column::User, login), (Column::Realm, &realm)], true).await?;
@@ -118,6 +119,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         realm: &realm,
         contact_details: &contact_lines,
         reason: diagnosis.reason,
+        password_problem: diagnosis.password_problem,
         bypass_rules: &diagnosis.rules,
         last_login: last_login(recent_events.as_deref()),
         tokens: &items(&ctx, &rows, &diagnosis),
@@ -146,7 +148,7 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
     let action = if action == "enable" { "unblock" } else { action };
-    Ok(Flash { action, subject: &user.user, count: 1 }.redirect_to(page))
+    Ok(Flash { action, subject: &user.user, count: 1 }.redirect_to(call, page))
 }
 
 async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure> {

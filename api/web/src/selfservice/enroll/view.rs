@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
-use crate::components::{Icon, field, token};
+use crate::components::{Icon, authenticator, field, token};
 use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, error_note};
 use crate::selfservice::pin;
 use crate::selfservice::second_factor::view::FactorForm;
@@ -189,18 +189,7 @@ pub(crate) struct ScanPage<'a> {
 
 impl ScanPage<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
-        let app_hint = match (self.key, self.url.starts_with("otpauth:")) {
-            ("", true) => viewer.say(
-                "You need the privacyIDEA Authenticator app.",
-                "Sie brauchen die App privacyIDEA Authenticator.",
-            ),
-            ("", false) => viewer
-                .say("You need the LinOTP Authenticator app.", "Sie brauchen die App LinOTP Authenticator."),
-            _ => viewer.say(
-                "You can use any app, such as Google Authenticator, Microsoft Authenticator, Aegis or 2FAS.",
-                "Jede App eignet sich, etwa Google Authenticator, Microsoft Authenticator, Aegis oder 2FAS.",
-            ),
-        };
+        let app_hint = authenticator::suitable_apps(viewer.language, self.url);
         let body = html! {
             ol.steps data-address=(self.factor_form.address) {
                 li.card.step {
@@ -211,6 +200,7 @@ impl ScanPage<'_> {
                             details data-secret {
                                 summary { (viewer.say("Can’t scan the code?", "Scannen nicht möglich?")) }
                                 p { (viewer.say("Type this key into the app: ", "Geben Sie diesen Schlüssel in die App ein: ")) span.code { (self.key) } }
+                                (authenticator::manual_settings(viewer.language, self.url))
                             }
                         }
                     }
@@ -223,6 +213,7 @@ impl ScanPage<'_> {
                 li.card.step { div.text {
                     h2 { (if self.key.is_empty() { viewer.say("Approve the request on your phone", "Bestätigen Sie die Anfrage am Handy") }
                         else { viewer.say("Enter the code from the app", "Geben Sie den Code aus der App ein") }) }
+                    @if authenticator::is_privacyidea_link(self.url) { p.soft { (authenticator::refresh_hint(viewer.language)) } }
                     (self.factor_form.render(viewer, "main"))
                 } }
             }

@@ -159,12 +159,22 @@ impl PortalContext {
             Some(OpenChallenge { request: Some(request), .. }) => FactorInput::Passkey(request.clone()),
             Some(OpenChallenge { message, .. }) if token.effective_type == TokenType::Push => {
                 let (button, takes_code) = tessera_core::token::parse_push_prompt(message);
-                FactorInput::Phone { prompt: button.to_owned(), image: None, takes_code }
+                FactorInput::Phone {
+                    prompt: button.to_owned(),
+                    image: None,
+                    takes_code,
+                    needs_refresh: token.uses_privacyidea_app,
+                }
             }
             Some(OpenChallenge { message, .. })
                 if matches!(token.effective_type, TokenType::Qr | TokenType::Ocra2) =>
             {
-                FactorInput::Phone { prompt: String::new(), image: Some(svg_uri(message)), takes_code: true }
+                FactorInput::Phone {
+                    prompt: String::new(),
+                    image: Some(svg_uri(message)),
+                    takes_code: true,
+                    needs_refresh: false,
+                }
             }
             _ if uses_numeric_codes(token) => FactorInput::Code(token.row.digits),
             _ => FactorInput::Text,

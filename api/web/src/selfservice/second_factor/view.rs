@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::form::url_encode;
-use crate::components::{field, hidden, token};
+use crate::components::{authenticator, field, hidden, token};
 use crate::selfservice::layout::{FormError, Viewer, error_note};
 use crate::selfservice::pin;
 
@@ -20,6 +20,8 @@ pub(crate) enum FactorInput {
         /// The QR code as a `data:` URL.
         image: Option<String>,
         takes_code: bool,
+        /// Whether an app that is already open must be refreshed to show the request.
+        needs_refresh: bool,
     },
     /// Waiting for the token with this serial to be paired.
     Pairing(String),
@@ -84,13 +86,14 @@ impl FactorForm {
                         &html! { input.input #otp type="password" name="otp" autocomplete="off" required autofocus; }))
                     (wide_button(viewer.say("Confirm", "Bestätigen")))
                 }
-                FactorInput::Phone { prompt, image, takes_code } => {
+                FactorInput::Phone { prompt, image, takes_code, needs_refresh } => {
                     @if let Some(image) = image {
                         p { (viewer.say("Scan this with the app on your phone.", "Scannen Sie den QR-Code mit der App auf Ihrem Handy.")) }
                         img.qr.large src=(image) alt=(viewer.say("QR code", "QR-Code"));
                     } @else {
                         p { (viewer.say("Open the app on your phone and confirm.", "Öffnen Sie die App auf Ihrem Handy und bestätigen Sie die Anfrage.")) }
                         @if !prompt.is_empty() { p { (viewer.say("Tap ", "Tippen Sie auf ")) b.secret { (prompt) } } }
+                        @if *needs_refresh { p.soft { (authenticator::refresh_hint(viewer.language)) } }
                     }
                     @if *takes_code {
                         (field("otp", viewer.say("Code, if your phone shows one", "Code, falls Ihr Handy einen zeigt"), "", None,

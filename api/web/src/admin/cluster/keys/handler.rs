@@ -26,7 +26,8 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     match rotate_key(&call).await {
         Ok((_, KeyId(key))) => {
             let target = say!(call.page_request.language, "Key {key}", "Schlüssel {key}");
-            Ok(Flash { action: "switch", subject: &target, count: 1 }.redirect_to("/manage/cluster/keys"))
+            Ok(Flash { action: "switch", subject: &target, count: 1 }
+                .redirect_to(&call, "/manage/cluster/keys"))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(&call, Some(&message(&refusal))).await

@@ -30,9 +30,8 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
             let text = call.params.text("text").unwrap_or_default().to_owned();
             match write(&call, text).await {
                 Ok(count) => {
-                    return Ok(
-                        Flash { action: "import", subject: "", count }.redirect_to(policies::view::ADDRESS)
-                    );
+                    return Ok(Flash { action: "import", subject: "", count }
+                        .redirect_to(&call, policies::view::ADDRESS));
                 }
                 Err(failure) => Err(failure),
             }

@@ -157,23 +157,21 @@ async fn count_users(call: &Call, view: &ResolverView) -> Result<Option<u64>, Fa
 
 async fn remove(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
     call.run_as("system/delResolver", DelResolver { resolver: Some(name.to_owned()) }).await?;
-    Ok(Some(Flash { action: "remove", subject: name, count: 1 }.redirect_to("/manage/stores")))
+    Ok(Some(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, "/manage/stores")))
 }
 
 async fn migrate(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
     let request = MigrateResolver { from: Some(name.to_owned()), to: call.params.owned("to") };
     let MigrationSummary { to, tokens, total, .. } = call.run_as("tools/migrate_resolver", request).await?;
     let page = format!("{}?of={total}", resolver_url(name));
-    Ok(Some(Flash { action: "move", subject: &to.name, count: tokens }.redirect_to(&page)))
+    Ok(Some(Flash { action: "move", subject: &to.name, count: tokens }.redirect_to(call, &page)))
 }
 
 fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup) -> Reply {
-    if call.params.text("did") != Some("move") {
+    let Some(Flash { action: "move", subject: to, count }) = Flash::read(call) else {
         return ctx.page_with_flash(call, name, content);
-    }
-    let number = |name: &str, default: u64| call.params.number::<u64>(name).ok().flatten().unwrap_or(default);
-    let (count, total) = (number("count", 1), number("of", 0));
-    let to = call.params.text("about").unwrap_or_default();
+    };
+    let total: usize = call.params.text("of").and_then(|total| total.parse().ok()).unwrap_or(count);
     let text = match total.saturating_sub(count) {
         0 => say!(
             ctx.language,
@@ -279,7 +277,7 @@ impl EditPage {
             None => ("create", "/manage/stores".to_owned()),
             Some(_) => ("save", resolver_url(&name)),
         };
-        Ok(Flash { action, subject: &name, count: 1 }.redirect_to(&page))
+        Ok(Flash { action, subject: &name, count: 1 }.redirect_to(call, &page))
     }
 }
 

@@ -117,7 +117,7 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
         return Ok(saved_without_realm(ctx, name, &refusal(problem)?));
     }
     let page = if is_new { "/manage/stores".to_owned() } else { resolver_url(name) };
-    Ok(Flash { action: "people", subject: name, count: 1 }.redirect_to(&page))
+    Ok(Flash { action: "people", subject: name, count: 1 }.redirect_to(call, &page))
 }
 
 /// Parses the uploaded users and hashes any plain-text passwords.

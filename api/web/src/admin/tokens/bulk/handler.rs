@@ -48,7 +48,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     }
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
-    let flash_action = Arc::clone(&action);
+    let redirect = Flash { action: &action, subject: "", count }.redirect_to(&call, &back);
     // Run in a separate task so that the action continues if the client disconnects.
     let task = async move {
         let apply_one = |serial: String| {
@@ -60,7 +60,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     tokio::spawn(task.instrument(request_span()))
         .await
         .map_err(|_| Failure::Run(RunError::Unavailable))??;
-    Ok(Flash { action: &flash_action, subject: "", count }.redirect_to(&back))
+    Ok(redirect)
 }
 
 async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {
