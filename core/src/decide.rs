@@ -12,6 +12,7 @@ pub mod directory;
 mod fixtures;
 pub mod login;
 pub mod messages;
+pub(crate) mod password;
 pub mod pin;
 pub(crate) mod policy_lookup;
 pub mod rejected_request;
@@ -122,6 +123,7 @@ pub fn decide_dyn(
         commits: true,
         resolver_unavailable: false,
         simulated_client: None,
+        nas: None,
         session: None,
         concurrent_questions: Vec::new(),
     };
@@ -143,6 +145,11 @@ pub fn decide_dyn(
             cx.effects.clear();
             cx.audit.success = false;
             cx.note(&refusal.to_string());
+            if let Refusal::UnknownSerial(serial) = &refusal
+                && cx.audit.serial.is_empty()
+            {
+                cx.audit.serial = serial.as_str().into();
+            }
             Err(refusal)
         }
     };

@@ -77,6 +77,7 @@ pub fn is_always_secret(key: &str) -> bool {
 pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
     match stored_key(key) {
         "policy_time_zone" => time_zone::normalize(value).into(),
+        "DefaultResetFailCount" if parse_switch(value) == Some(true) => "True".into(),
         _ => value.into(),
     }
 }

@@ -100,3 +100,26 @@ pub(crate) async fn resolvers_are_shown_and_deleted(server: &Server) {
     assert_eq!(admin.post("/system/setResolver", "name=abcd&type=x").await.error().0, -311);
     assert_eq!(admin.post("/system/setResolver", "type=passwdresolver").await.error().0, 905);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn invalid_token_defaults_are_rejected() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    for path in ["/system/setDefault", "/system/setConfig"] {
+        admin.post(path, "DefaultResetFailCount=yes&DefaultSyncWindow=100000&DefaultOtpLen=").await.value();
+        let before = admin.get("/system/getConfig").await.value();
+        assert_eq!(before["DefaultResetFailCount"], "True");
+        for form in [
+            "DefaultMaxFailCount=ten",
+            "DefaultMaxFailCount=0",
+            "DefaultMaxFailCount=4294967296",
+            "DefaultCountWindow=-1",
+            "DefaultSyncWindow=100001",
+            "DefaultMaxFailCount=5&DefaultOtpLen=1",
+            "DefaultResetFailCount=maybe",
+        ] {
+            assert_eq!(admin.post(path, form).await.error().0, -311, "{path} {form}");
+        }
+        assert_eq!(admin.get("/system/getConfig").await.value(), before);
+    }
+}

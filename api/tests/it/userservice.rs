@@ -29,6 +29,7 @@ async fn signing_in() {
     let cluster = TestCluster::start().await;
     run_case(&cluster, login::login_starts_a_session_and_logout_ends_it).await;
     run_case(&cluster, login::mfa_login_works_in_one_or_three_requests).await;
+    run_case(&cluster, login::polling_or_an_empty_otp_keeps_the_challenge).await;
     run_case(&cluster, login::legacy_auth_takes_all_credentials_in_one_request).await;
     run_case(&cluster, login::context_reflects_policies).await;
 }
@@ -38,6 +39,7 @@ async fn changing_tokens() {
     let cluster = TestCluster::start().await;
     run_case(&cluster, change::each_change_needs_permission_and_ownership).await;
     run_case(&cluster, change::a_change_needs_a_second_factor_unless_a_policy_waives_it).await;
+    run_case(&cluster, change::pin_rule_without_classes_allows_no_pin).await;
     run_case(&cluster, change::users_can_claim_unassigned_tokens).await;
     run_case(&cluster, change::tokens_are_listed_verified_and_audited).await;
 }
@@ -49,5 +51,6 @@ async fn enrolling() {
     run_case(&cluster, enroll::pin_and_limit_errors_have_linotp_codes).await;
     run_case(&cluster, devices::paired_phone_signs_in_by_polling).await;
     run_case(&cluster, devices::passkey_is_registered_and_used).await;
+    run_case(&cluster, devices::passkey_options_follow_the_current_policy).await;
     run_case(&cluster, devices::an_ocra_app_is_rolled_out).await;
 }

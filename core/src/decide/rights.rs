@@ -179,8 +179,7 @@ impl GrantedRealms {
         let Self::Within { resolvers, .. } = self else { return true };
         let configuration = cx.view.configuration();
         let settings = &configuration.settings;
-        let named_realm =
-            params.parse(settings.split_at_sign()).and_then(|parsed| parsed.realm).or(params.realm());
+        let named_realm = params.named_realm(&configuration);
         if named_realm.is_none()
             && !matches!(user, UserResolution::Known(_))
             && let Some(resolver) = params.resolver()
@@ -190,9 +189,7 @@ impl GrantedRealms {
         let realm = match user {
             UserResolution::Known(user) => Some(user.realm.clone()),
             UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => user.realm.clone(),
-            UserResolution::NoUser => {
-                named_realm.map(RealmName::normalized).or_else(|| settings.default_realm())
-            }
+            UserResolution::NoUser => named_realm.or_else(|| settings.default_realm()),
         };
         realm.is_some_and(|realm| self.has_realm(&realm))
     }
@@ -227,6 +224,9 @@ pub(crate) fn require_tokens(
         if granted != GrantedRealms::Everywhere
             && !cx.view.token(serial).is_some_and(|token| granted.covers_token(&token))
         {
+            if cx.audit.serial.is_empty() {
+                cx.audit.serial = serial.as_str().into();
+            }
             return Err(denied(action.name, &format!("token {serial}")));
         }
     }

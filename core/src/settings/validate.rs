@@ -6,11 +6,21 @@ use super::{
     LOCK_DURATION_KEY, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention,
     parse_switch, stored_key,
 };
+use crate::algo::hotp::{DIGITS, WINDOW_MAX};
 use crate::time_zone::Zone;
 
 /// Validates a value for `key`; most keys accept any string. The error describes the expected format.
 pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
+    // An empty token default selects the built-in value.
+    let is_empty = value.trim().is_empty();
+    let is_number = |is_valid: fn(u32) -> bool| is_empty || value.trim().parse().is_ok_and(is_valid);
     let (good, rule) = match stored_key(key) {
+        "DefaultMaxFailCount" => (is_number(|limit| limit > 0), "a whole number, at least 1"),
+        "DefaultCountWindow" | "DefaultSyncWindow" => {
+            (is_number(|window| (1..=WINDOW_MAX).contains(&u64::from(window))), "a number from 1 to 100000")
+        }
+        "DefaultOtpLen" => (is_number(|digits| DIGITS.contains(&digits)), "a number from 4 to 10"),
+        "DefaultResetFailCount" => (is_empty || parse_switch(value).is_some(), "True or False"),
         "user_lookup_cache.expiration"
         | "resolver_lookup_cache.expiration"
         | "autopilot.promote_after"
@@ -100,7 +110,8 @@ mod tests {
             ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "Yes", true),
             ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "auto", true),
             ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "no", false),
-            ("DefaultOtpLen", "anything", true),
+            ("DefaultOtpLen", "anything", false),
+            ("my.own", "anything", true),
         ];
         for (key, value, good) in table {
             assert_eq!(check(key, value).is_ok(), good, "{key}={value}");

@@ -72,3 +72,43 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
     assert_eq!(mismatches, Vec::<String>::new());
     assert!(call_count > 60, "only {call_count} calls");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_name_unknown_serials_and_administrators_who_sign_in() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    let rows = async |action: &str| {
+        let page = admin.get(&format!("/api/v2/auditlog/?action=admin/{action}")).await.value();
+        page["pageRecords"].as_array().unwrap().clone()
+    };
+    let sign_ins = rows("login").await;
+    assert!(!sign_ins.is_empty());
+    for row in sign_ins {
+        assert_eq!(row["administrator"], "'admin@linotp_admins (LinOTP_local_admins)'");
+    }
+    let mut missing = Vec::new();
+    for (action, extra) in [
+        ("disable", ""),
+        ("enable", ""),
+        ("reset", ""),
+        ("remove", ""),
+        ("unassign", ""),
+        ("unpair", ""),
+        ("losttoken", ""),
+        ("getTokenOwner", ""),
+        ("checkstatus", ""),
+        ("assign", "user=alice"),
+        ("set", "description=x"),
+        ("setPin", "userpin=1"),
+        ("resync", "otp1=1&otp2=2"),
+        ("tokenrealm", "realms=myrealm"),
+        ("totp_lookup", "otp=1"),
+        ("setValidity", "tokens=NOSUCH&countAuthMax=1"),
+    ] {
+        admin.post(&format!("/admin/{action}"), &format!("serial=NOSUCH&{extra}")).await;
+        if rows(action).await[0]["serial"] != "NOSUCH" {
+            missing.push(action);
+        }
+    }
+    assert_eq!(missing, [""; 0]);
+}

@@ -40,7 +40,7 @@ async fn providers_are_set_shown_and_deleted() {
     assert_eq!(listing["one"], expected);
     assert_eq!(
         listing["two"],
-        json!({"Class": "smsprovider.HttpSMSProvider", "Timeout": "3,30", "Managed": true})
+        json!({"Class": "smsprovider.HttpSMSProvider", "Timeout": "3,30", "Default": false, "Managed": true})
     );
     assert_eq!(admin.get("/system/getProvider?type=sms&name=x").await.value(), json!({}));
 
@@ -150,4 +150,24 @@ async fn legacy_provider_settings_still_work() {
     admin.post("/admin/init", "type=sms&serial=S1&pin=mypin&user=alice&phone=555").await.value();
     assert_eq!(server.post("/validate/smspin", "user=alice&pass=mypin").await.value(), true);
     assert!(std::fs::read_to_string(&file).unwrap().starts_with("555:"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn config_is_returned_as_sent_unless_it_may_hold_a_secret() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    for (sent, rewritten) in [
+        (r#"{"USERNAME": "me",  "URL": "https://a.example/"}"#, None),
+        (r#"{"URL": "https://me:pw@a.example/"}"#, Some(r#"{"URL":"https://me:********@a.example/"}"#)),
+        (
+            r#"{"URL": "https://me:pw@a.example/", "URL": "https://a.example/"}"#,
+            Some(r#"{"URL":"https://a.example/"}"#),
+        ),
+    ] {
+        admin.post("/system/setProvider", &format!("{SET}one&config={sent}")).await.value();
+        assert_eq!(
+            admin.get("/system/getProvider?type=sms").await.value()["one"]["Config"],
+            rewritten.unwrap_or(sent)
+        );
+    }
 }

@@ -156,3 +156,13 @@ pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>
         assert_eq!(browser.get("history", others).await.json(), json!({ "page": 1, "total": 0, "rows": [] }));
     }
 }
+
+pub(super) async fn pin_rule_without_classes_allows_no_pin(browser: &Browser<'_>) {
+    browser.admin.enroll("OWN", "user=alice").await;
+    browser.sign_in().await;
+    for (contents, accepted) in [("%2B", false), ("-", false), ("%2Bn", true), ("", true)] {
+        browser.allow(&format!("setOTPPIN, otp_pin_contents={contents}")).await;
+        let reply = browser.post("setpin", json!({ "serial": "OWN", "userpin": "1" })).await;
+        assert_eq!(reply.json()["result"]["status"], accepted, "{contents}");
+    }
+}

@@ -35,7 +35,7 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
     let response = PHONE.pair(enrolled["lse_qr_url"]["value"].as_str().unwrap());
     browser.node().post("/validate/pair", &format!("pairing_response={response}")).await.value();
     assert_eq!(progress(browser).await["detail"], "pairing_response_received");
-    assert!(!browser.post("activate_init", token()).await.is_accepted());
+    assert_eq!(browser.post("activate_init", token()).await.error().0, 410);
     browser.allow("activate_QRToken, verify, mfa_login").await;
     let (value, challenge) = browser.post("activate_init", token()).await.value_and_detail();
     assert_eq!(json!([value, progress(browser).await["detail"]]), json!([true, "pairing_challenge_sent"]));
@@ -79,6 +79,42 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
         let (value, state) = browser.get(call, &poll).await.value_and_detail();
         assert_eq!(json!([value, state["status"], state["valid_tan"]]), json!([true, "closed", true]));
         assert_eq!(browser.get("context", "").await.value(), true);
+    }
+    session_alone_polls_its_own_challenge(browser).await;
+}
+
+async fn session_alone_polls_its_own_challenge(browser: &Browser<'_>) {
+    let next_step = async || browser.post("login", json!({})).await.value_and_detail();
+    browser.sign_in().await;
+    next_step().await;
+    let other_session = browser.session();
+    browser.sign_in().await;
+    let (_, challenge) = next_step().await;
+    assert_eq!(next_step().await.1["status"], "open");
+    scan(browser, &challenge["transactionId"], &challenge["transactionData"]).await;
+    let own_cookie = browser.cookie.replace(("user_selfservice", other_session));
+    assert_eq!(next_step().await.0, false);
+    browser.get("context", "").await.assert_signed_out();
+    browser.cookie.replace(own_cookie);
+    assert_eq!(next_step().await.0, true);
+    assert_eq!(browser.get("context", "").await.value(), true);
+}
+
+pub(super) async fn passkey_options_follow_the_current_policy(browser: &Browser<'_>) {
+    browser.policy("enrollment", "fido2_rp_id=example.org").await;
+    browser.allow("enrollFIDO2").await;
+    browser.sign_in().await;
+    let (_, enrolled) = browser.post("enroll", json!({ "type": "fido2" })).await.value_and_detail();
+    assert!(enrolled["registerrequest"]["user"]["displayName"].as_str().unwrap().starts_with("Alice"));
+    for (label, name) in [("", "alice"), ("<u>", "alice"), ("<u>@<r>", "alice@myrealm")] {
+        browser.policy("enrollment", &format!("fido2_rp_id=example.net, tokenlabel={label}")).await;
+        let reply =
+            browser.post("fido2_activate_begin", json!({ "serial": enrolled["serial"] })).await.json();
+        let options = &reply["detail"]["registerrequest"];
+        assert_eq!(
+            json!([options["rp"]["id"], options["user"]["displayName"]]),
+            json!(["example.net", name])
+        );
     }
 }
 

@@ -179,3 +179,19 @@ pub(super) async fn context_reflects_policies(browser: &Browser<'_>) {
     );
     assert!(!context.to_string().contains("$5$"));
 }
+
+pub(super) async fn polling_or_an_empty_otp_keeps_the_challenge(browser: &Browser<'_>) {
+    browser.allow("mfa_login").await;
+    browser.admin.enroll("OWN", "user=alice").await;
+    browser.sign_in().await;
+    let (_, challenge) = browser.post("login", json!({})).await.value_and_detail();
+    let session = browser.session();
+    for body in [json!({}), json!({ "otp": "", "transactionid": challenge["transactionId"] })] {
+        let (value, state) = browser.post("login", body).await.value_and_detail();
+        assert_eq!(json!([value, state["status"]]), json!([false, "open"]));
+    }
+    assert!(!browser.post("login", json!({ "otp": "" })).await.is_accepted());
+    assert_eq!(browser.session(), session);
+    browser.get("context", "").await.assert_signed_out();
+    assert!(browser.post("login", json!({ "otp": OTPS[0] })).await.is_accepted());
+}

@@ -9,6 +9,7 @@ use super::verdict::Verdict;
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
+use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, queue_key, user_by_login};
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
@@ -84,6 +85,7 @@ impl Request for SecondFactor {
     fn decide(&self, cx: &mut Context<'_>) -> Result<SecondFactorResult, Stop> {
         cx.audit.user = self.administrator.login.as_str().into();
         cx.audit.realm = self.administrator.realm.as_str().into();
+        cx.audit.administrator = audit_name(&self.administrator).into();
         if !cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name) {
             return Ok(not_needed(cx));
         }

@@ -176,6 +176,9 @@ impl Selection {
             );
         }
         audit_tokens(cx, &serials)?;
+        if let Some(requested) = requested.filter(|_| serials.is_empty()) {
+            cx.audit.serial = requested.into();
+        }
         Ok(SelectedTokens { serials, user })
     }
 

@@ -65,6 +65,9 @@ impl PinRule {
             return invalid(format!("the PIN is too long: the maximum is {max} characters"));
         }
         if self.groups.is_empty() {
+            if self.forbids_other_classes {
+                return invalid(format!("policy action {} allows no characters", OTP_PIN_CONTENTS.name));
+            }
             return Ok(());
         }
         let found = char_classes(settings, &pin)?;

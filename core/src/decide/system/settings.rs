@@ -3,7 +3,7 @@
 mod conditional_update;
 mod flat_table;
 
-use crate::decide::stored::settings::{mark_modified, remove_setting, set_plain};
+use crate::decide::stored::settings::{mark_modified, remove_setting};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -31,7 +31,10 @@ const CONTROL_PARAMETERS: [&str; 4] = ["session", "httperror", "client", "csrf_t
 
 /// Key prefixes that are read-only in the configuration calls, each with a hint for the error message.
 const RESERVED_PREFIXES: [(&[&str], &str); 5] = [
-    (&["useridresolver."], "use system/setRealm or system/delRealm to change realms"),
+    (
+        &["useridresolver."],
+        "use system/setRealm, system/changeRealmAliases or system/delRealm to change realms",
+    ),
     (
         &["passwdresolver.", "ldapresolver.", "sqlresolver.", "httpresolver."],
         "use system/setResolver or system/delResolver to change resolvers",
@@ -260,7 +263,7 @@ impl Request for SetDefault {
         for key in DEFAULTS {
             let given = self.parameters.iter().find(|(name, _)| name.eq_ignore_ascii_case(key));
             let Some((_, value)) = given else { continue };
-            set_plain(cx, key, value);
+            Entry { key, value, kind: "", description: "", stored: None }.store(cx)?;
             cx.note(&format!("{key}={value}"));
             set.push(key);
         }
@@ -535,10 +538,10 @@ mod tests {
         let set = |names: &[(&str, &str)]| SetDefault {
             parameters: names.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect(),
         };
-        let reply = state.run(&set(&[("DEFAULTOTPLEN", "8"), ("defaultmaxfailcount", "x"), ("other", "1")]));
+        let reply = state.run(&set(&[("DEFAULTOTPLEN", "8"), ("defaultmaxfailcount", "5"), ("other", "1")]));
         assert_eq!(reply, Ok(vec!["DefaultMaxFailCount", "DefaultOtpLen"]));
         assert_eq!(get(&mut state, "DefaultOtpLen").as_deref(), Some("8"));
-        assert_eq!(get(&mut state, "DefaultMaxFailCount").as_deref(), Some("x"));
+        assert_eq!(get(&mut state, "DefaultMaxFailCount").as_deref(), Some("5"));
         assert!(matches!(state.run(&set(&[("other", "1")])), Err(Refusal::Usage(_))));
     }
 }

@@ -69,7 +69,11 @@ impl Request for CheckStatus {
         }
         found.retain(|challenge| self.include_closed || challenge.record.open);
         found.extend(self.select_by_user(cx)?);
-        group_by_token(cx, found)
+        let tokens = group_by_token(cx, found)?;
+        if let Some(serial) = self.serial.as_deref().filter(|_| tokens.is_empty()) {
+            cx.audit.serial = serial.into();
+        }
+        Ok(tokens)
     }
 }
 

@@ -98,6 +98,9 @@ impl Request for SetValidity {
         require_tokens(cx, &admin::SET, &serials)?;
         serials.retain(|serial| cx.view.token(serial).is_some());
         audit_tokens(cx, &serials)?;
+        if serials.is_empty() {
+            cx.audit.serial = self.serials.join(" ").into();
+        }
         for serial in &serials {
             change_token(cx, serial, |token| limits.iter().for_each(|limit| limit.apply(token)));
         }

@@ -25,7 +25,7 @@ use tessera_core::secret::SecretText;
 use super::{SESSION, response};
 
 pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with_detail::<bool, AnyJson>()])
-    .notes("Pass `session` to continue: `serial` issues a challenge, `otp` answers it, and `transactionid` polls for a phone's response.")
+    .notes("Pass `session` to continue: `serial` issues a challenge, `otp` answers it, and `transactionid` polls for a phone's response. `session` alone polls the pending challenge, or issues one.")
     .takes(&[
         SESSION,
         TRANSACTION,
@@ -42,7 +42,7 @@ pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one 
     ]);
 
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
-    let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
+    let otp = call.params.take_secret("otp");
     if call.user_session().is_none() {
         return first_step(call, otp.unwrap_or_default()).await;
     }
@@ -88,23 +88,27 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
             VerifyFactor::new(VerifyPurpose::SignIn, step, call.params.owned("serial")),
         )
     };
-    let (proven, detail) = match (otp, call.params.transaction()) {
-        (Some(otp), _) => (verify_factor(VerifyStep::Answer(otp)).await?, None),
-        (None, Some(id)) => {
-            let poll = call
-                .run_in_session(
-                    "login",
-                    PollChallenges { transaction: Some(id.to_owned()), offline: false, is_sign_in: true },
-                )
-                .await?;
-            let proven = if poll.can_collect {
-                verify_factor(VerifyStep::Collect).await?
-            } else {
-                VerifyOutcome::default()
-            };
-            (proven, poll.challenges.first().map(response::challenge_state))
+    let transaction = call.params.transaction().map(str::to_owned);
+    let has_transaction = transaction.is_some();
+    let (proven, detail) = match otp {
+        Some(otp) if !otp.expose().is_empty() => (verify_factor(VerifyStep::Answer(otp)).await?, None),
+        _ if !has_transaction && call.params.non_empty("serial").is_some() => {
+            (verify_factor(VerifyStep::Challenge).await?, None)
         }
-        (None, None) => (verify_factor(VerifyStep::Challenge).await?, None),
+        empty_otp => {
+            let poll = call
+                .run_in_session("login", PollChallenges { transaction, offline: false, is_sign_in: true })
+                .await?;
+            let state = poll.challenges.first().map(response::challenge_state);
+            match empty_otp {
+                _ if poll.can_collect => (verify_factor(VerifyStep::Collect).await?, state),
+                _ if !has_transaction && state.is_none() => {
+                    (verify_factor(VerifyStep::Challenge).await?, None)
+                }
+                Some(otp) if !has_transaction => (verify_factor(VerifyStep::Answer(otp)).await?, None),
+                Some(_) | None => (VerifyOutcome::default(), state),
+            }
+        }
     };
     let detail =
         detail.or_else(|| proven.prompt.as_ref().map(|prompt| response::challenge_detail(prompt).into()));

@@ -72,10 +72,12 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     Ok(response::verdict(status.valid, 1, Some(response::challenge_state(status))))
 }
 
-/// Maps a refusal to `false`, because these endpoints give no reason.
+/// Maps a refusal to `false`, because these endpoints only report a missing session or permission.
 fn refusal_as_false(result: Result<Reply, Failure>) -> Result<Reply, Failure> {
     match result {
-        Err(Failure::Refused { refusal, .. }) if refusal != Refusal::NoSession => {
+        Err(Failure::Refused { refusal, .. })
+            if !matches!(refusal, Refusal::NoSession | Refusal::NotAllowed(_)) =>
+        {
             Ok(response::verdict(false, 0, None))
         }
         result => result,
