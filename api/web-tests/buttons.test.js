@@ -102,6 +102,15 @@ test("test a resolver, add it to a realm and delete it", async () => {
   assert.deepEqual(realms.works.useridresolver, ["useridresolver.PasswdIdResolver.IdResolver.staff"]);
   await openAndPress("/manage/realms/works", "Make default");
   await admin.expectText("is now the default");
+  await admin.fill("New alias", REALM);
+  await admin.press("Add alias");
+  await admin.expectText("is already the name of a realm");
+  await admin.fill("New alias", "Works.Example");
+  await admin.press("Add alias");
+  await admin.expectText("works.example");
+  await admin.press("Remove works.example");
+  await page.getByText("works.example").waitFor({ state: "detached" });
+  assert.equal((await cluster.call("/system/getRealms")).works.aliases, undefined);
   await openAndPress("/manage/stores/staff", "Delete");
   await admin.expectText("staff is still in use");
   await openAndPress("/manage/realms/works", "Delete", "Delete$");
@@ -173,8 +182,12 @@ test("add, edit, test and remove a RADIUS client", async () => {
   assert.match(await page.locator(".secret").innerText(), /^\w{28}$/);
   await openAndPress("/manage/radius", "Edit");
   await admin.fill("Addresses", "192.0.2.11");
+  await admin.fill("NAS-Identifier", "fw-vpn");
+  await page.getByLabel("Record sessions").check();
   await admin.press("Save");
   await admin.expectText("vpn changed");
+  await admin.expectText("NAS-Identifier fw-vpn");
+  await admin.expectText("Sessions recorded");
   await openAndPress("/manage/radius", "Test");
   await admin.fill("User-Name", "alice");
   for (const reply of ["Access-Accept", "Access-Reject"]) {

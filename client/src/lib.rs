@@ -64,6 +64,7 @@ mod token_lookup;
 mod transport;
 mod user;
 mod validate;
+pub mod wire;
 
 pub use admin_accounts::{ApiKey, NewApiKey};
 pub use audit::{AuditPage, AuditQuery, AuditRecord};
@@ -82,7 +83,9 @@ pub use invitation::{InviteRequest, TokenLink};
 pub use next_otps::DueOtp;
 pub use policy::{ExplainedPolicy, Policy, PolicyAnswer, PolicyFilter, PolicyQuestion};
 pub use provider::{NewProvider, Provider, ProviderType};
-pub use radius::{DroppedPacket, RadiusClient, RadiusClientChange, RadiusClients, RadiusTrial};
+pub use radius::{
+    DroppedPacket, RadiusClient, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial,
+};
 pub use realm::Realm;
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, passwd_resolver_spec};
 pub use secret::Secret;

@@ -20,6 +20,12 @@ pub struct RadiusClient {
     pub certificate: Option<String>,
     /// Whether requests without a Message-Authenticator are accepted.
     pub allow_unsigned: bool,
+    /// The NAS-Identifier that the client's requests must have.
+    #[serde(default)]
+    pub nas_identifier: Option<String>,
+    /// Whether the start and end of sessions are written to the audit log.
+    #[serde(default)]
+    pub record_accounting: bool,
 }
 
 /// A packet that the node dropped without responding.
@@ -44,6 +50,9 @@ pub struct RadiusClients {
     pub listening: Vec<String>,
     /// Recently dropped packets.
     pub dropped: Vec<DroppedPacket>,
+    /// Whether the node understands [`RadiusClientOptions`]. Older nodes ignore them.
+    #[serde(default)]
+    pub supports_options: bool,
 }
 
 /// Changes to a RADIUS client. Fields set to `None` are left unchanged.
@@ -61,6 +70,16 @@ pub struct RadiusClientChange {
     pub realm: Option<String>,
     /// Whether requests without a Message-Authenticator are accepted.
     pub allow_unsigned: Option<bool>,
+}
+
+/// Further changes to a RADIUS client. Fields set to `None` are left unchanged.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct RadiusClientOptions {
+    /// The NAS-Identifier that the client's requests must have; empty for any.
+    pub nas_identifier: Option<String>,
+    /// Whether the start and end of sessions are written to the audit log.
+    pub record_accounting: Option<bool>,
 }
 
 /// The response that a RADIUS client would receive for a test login.
@@ -93,6 +112,16 @@ impl Client {
         name: &str,
         change: &RadiusClientChange,
     ) -> Result<Option<Secret>, ClientError> {
+        self.set_radius_client_with(name, change, &RadiusClientOptions::default()).await
+    }
+
+    /// Like [`Self::set_radius_client`], with options. Check [`RadiusClients::supports_options`] first.
+    pub async fn set_radius_client_with(
+        &self,
+        name: &str,
+        change: &RadiusClientChange,
+        options: &RadiusClientOptions,
+    ) -> Result<Option<Secret>, ClientError> {
         let bool_param = |is_set: bool| if is_set { "true" } else { "false" };
         let optional = [
             ("name", Some(name)),
@@ -102,6 +131,8 @@ impl Client {
             ("certificate", change.certificate.as_deref()),
             ("realm", change.realm.as_deref()),
             ("allow_unsigned", change.allow_unsigned.map(bool_param)),
+            ("nas_identifier", options.nas_identifier.as_deref()),
+            ("record_accounting", options.record_accounting.map(bool_param)),
         ];
         let parameters: Vec<_> =
             optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
@@ -126,8 +157,25 @@ impl Client {
         pass: &Secret,
         state: Option<&str>,
     ) -> Result<RadiusTrial, ClientError> {
-        let parameters =
-            [("name", name), ("user", user), ("pass", pass.expose()), ("state", state.unwrap_or_default())];
+        self.test_radius_client_as(name, None, user, pass, state).await
+    }
+
+    /// Like [`Self::test_radius_client`], with the NAS-Identifier that policies see.
+    pub async fn test_radius_client_as(
+        &self,
+        name: &str,
+        nas_identifier: Option<&str>,
+        user: &str,
+        pass: &Secret,
+        state: Option<&str>,
+    ) -> Result<RadiusTrial, ClientError> {
+        let parameters = [
+            ("name", name),
+            ("nas_identifier", nas_identifier.unwrap_or_default()),
+            ("user", user),
+            ("pass", pass.expose()),
+            ("state", state.unwrap_or_default()),
+        ];
         self.post("/system/testRadiusClient", &parameters).await?.into_value()
     }
 }

@@ -10,12 +10,15 @@ use crate::facts::ResolverRef;
 use crate::message::Providers;
 use crate::policy::{PolicyChanges, PolicySet};
 use crate::radius_client::RadiusClientEntry;
-use crate::record::{Channel, IndexKey, Key, ProviderV1, RealmV1, Record, ResolverV1};
+use crate::record::{Channel, IndexKey, Key, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1};
 use crate::settings::Settings;
 use crate::state::StateRead;
 use crate::time_zone::Zone;
 use crate::txn::Revision;
 use crate::user::{ProviderName, RealmName, ResolverName, ResolverSpec};
+
+/// Prefix of the entries that store realm aliases. The key ends with the alias, and the value is the realm.
+pub(crate) const ALIAS_PREFIX: &str = "useridresolver.alias.";
 
 /// Settings, realms, resolvers, policies, providers and RADIUS clients at one revision.
 #[derive(Clone, Debug, Default)]
@@ -24,6 +27,8 @@ pub struct Configuration {
     pub revision: Revision,
     pub settings: Settings,
     pub realms: BTreeMap<RealmName, Arc<RealmV1>>,
+    /// Maps each alias to its realm.
+    pub realm_aliases: BTreeMap<RealmName, RealmName>,
     pub resolvers: BTreeMap<ResolverName, Arc<ResolverV1>>,
     /// Resolvers keyed by the specification that realms and token owners use.
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
@@ -48,6 +53,7 @@ impl Configuration {
             }
         }
         configuration.policies = PolicySet::compile(policies);
+        configuration.realm_aliases = realm_aliases(&configuration.settings);
         configuration.zone = configuration.settings.policy_time_zone();
         let max_age = configuration.settings.user_cache_seconds();
         let attributes = configuration.policies.attributes();
@@ -71,6 +77,24 @@ impl Configuration {
             }
         }
         preview
+    }
+
+    /// Normalizes a realm name and resolves it if it is an alias. The realm may not exist.
+    #[must_use]
+    pub fn canonical_realm(&self, name: &str) -> RealmName {
+        let name = RealmName::normalized(name);
+        self.realm_aliases.get(&name).cloned().unwrap_or(name)
+    }
+
+    /// Returns the realm with this name or alias.
+    #[must_use]
+    pub fn find_realm(&self, name: &str) -> Option<RealmName> {
+        Some(self.canonical_realm(name)).filter(|realm| self.realms.contains_key(realm))
+    }
+
+    /// Returns a realm's aliases in alphabetical order.
+    pub fn aliases_of(&self, realm: &RealmName) -> impl Iterator<Item = &RealmName> {
+        self.realm_aliases.iter().filter(move |(_, target)| *target == realm).map(|(alias, _)| alias)
     }
 
     #[must_use]
@@ -98,10 +122,26 @@ impl Configuration {
                 self.providers.insert((*channel, name.clone()), provider);
             }
             (Key::RadiusClient(name), Record::RadiusClient(record)) => {
-                self.radius_clients.push(RadiusClientEntry::new(name.clone(), record));
+                self.radius_clients.push(RadiusClientEntry::new(
+                    name.clone(),
+                    record,
+                    RadiusOptionsV1::default(),
+                ));
+            }
+            (Key::RadiusClient(name), Record::RadiusClientV2(record)) => {
+                let (base, options) = (record.base.clone(), record.options.clone());
+                self.radius_clients.push(RadiusClientEntry::new(name.clone(), base, options));
             }
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),
             _ => {}
         }
     }
+}
+
+fn realm_aliases(settings: &Settings) -> BTreeMap<RealmName, RealmName> {
+    let parse = |key: &str| {
+        let alias = RealmName::from(key.strip_prefix(ALIAS_PREFIX)?);
+        Some((alias, RealmName::from(settings.text(key)?)))
+    };
+    settings.iter().filter_map(|(key, _)| parse(key.as_str())).collect()
 }

@@ -6,6 +6,7 @@ use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
 use crate::facts::{
     Answer, Facts, LongList, ProviderTest, Question, Random, RemoteReply, ResolverTest, SerialPage,
 };
+use crate::nas_identifier::NasKey;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, TokenV1};
 use crate::resolver_failure::ResolverFailure;
@@ -76,6 +77,8 @@ pub struct Context<'a> {
     pub resolver_unavailable: bool,
     /// Overrides the client address that policies see, for simulating another user's login.
     pub(crate) simulated_client: Option<String>,
+    /// The NAS-Identifier that policies see.
+    pub(crate) nas: Option<NasKey>,
     /// The self-service session that sent the request. It stays valid when this request changes the user's tokens.
     pub(crate) session: Option<Key>,
     /// Additional questions to run concurrently with the one that the decision is waiting for.
@@ -227,6 +230,13 @@ impl Answer {
         if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(expected)) }
     }
 
+    pub(crate) fn verdict(&self) -> Result<Result<&bool, &str>, Defect> {
+        if matches!(self, Self::PasswordRefused(_)) {
+            return Ok(Ok(&false));
+        }
+        if let Self::Verdict(value) = self { Ok(Ok(value)) } else { self.error_message("a boolean").map(Err) }
+    }
+
     pub(crate) fn resolver_test(&self) -> Result<Result<ResolverTest, ResolverFailure>, Defect> {
         if let Self::ResolverTested(result) = self {
             return Ok(Ok(result.clone()));
@@ -258,7 +268,6 @@ macro_rules! answers {
 answers! {
     user: User(Option<Arc<UserEntry>>) = "a user";
     users: Users(Vec<Arc<UserEntry>>) = "a list of users";
-    verdict: Verdict(bool) = "a boolean";
     hash: Hash(SecretText) = "a hash";
     signing_key: SigningKey(SecretText) = "a key";
     remote: Remote(RemoteReply) = "a server reply";
@@ -289,6 +298,12 @@ pub const RADIUS_CLIENTS_LEVEL: u32 = 4;
 /// Minimum format level for binding challenges to their login, limiting prompts and messages, per-pairing keys, and
 /// signing administrators out everywhere.
 pub const GUARDS_LEVEL: u32 = 5;
+
+/// Minimum format level for realm aliases, and for sharing cached logins between the spellings of a name.
+pub const ALIASES_LEVEL: u32 = 5;
+
+/// Minimum format level for NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
+pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
 
 /// Returns true if passwords in URLs may be encrypted.
 ///

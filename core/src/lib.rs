@@ -12,6 +12,7 @@
 #[cfg(test)]
 extern crate self as tessera_core;
 
+pub mod account;
 pub mod algo;
 pub mod ascii_json;
 pub mod audit;
@@ -30,6 +31,7 @@ pub mod import;
 pub mod license;
 pub mod managed_users;
 pub mod message;
+pub mod nas_identifier;
 pub mod policy;
 pub mod radius_client;
 pub mod random_text;

@@ -1,12 +1,14 @@
-//! RADIUS clients and their lookup by address.
+//! RADIUS clients and their lookup by address and NAS-Identifier.
 
+use std::cmp::Reverse;
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
 use zeroize::Zeroizing;
 
-use crate::record::{RadiusClientV1, RadiusCredential};
+use crate::nas_identifier::NasKey;
+use crate::record::{RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1, Record};
 use crate::secret::{Keyring, Purpose, SealError};
 use crate::user::RadiusClientName;
 
@@ -14,12 +16,31 @@ use crate::user::RadiusClientName;
 pub struct RadiusClientEntry {
     pub name: RadiusClientName,
     pub record: Arc<RadiusClientV1>,
+    pub options: RadiusOptionsV1,
     pub(crate) networks: Vec<IpNet>,
+    pub(crate) nas: Option<NasKey>,
 }
 
 impl RadiusClientEntry {
-    pub(crate) fn new(name: RadiusClientName, record: Arc<RadiusClientV1>) -> Self {
-        Self { name, networks: record.networks.iter().filter_map(|text| text.parse().ok()).collect(), record }
+    pub(crate) fn new(name: RadiusClientName, record: Arc<RadiusClientV1>, options: RadiusOptionsV1) -> Self {
+        let networks = record.networks.iter().filter_map(|text| text.parse().ok()).collect();
+        let nas = options.nas_identifier.as_deref().map(NasKey::of);
+        Self { name, record, options, networks, nas }
+    }
+
+    /// Returns the oldest kind of record that can hold the client.
+    pub(crate) fn into_record(self) -> Record {
+        if self.options == RadiusOptionsV1::default() {
+            Record::RadiusClient(self.record)
+        } else {
+            Record::RadiusClientV2(Arc::new(RadiusClientV2 { base: self.record, options: self.options }))
+        }
+    }
+
+    /// Returns true if the client takes requests with this NAS-Identifier.
+    #[must_use]
+    pub fn accepts_nas(&self, nas: Option<NasKey>) -> bool {
+        self.nas.is_none() || self.nas == nas
     }
 
     /// Formats the client's networks, omitting the prefix length for single addresses.
@@ -52,18 +73,18 @@ impl RadiusClientEntry {
     }
 }
 
-/// Returns the eligible client with the most specific network that contains `address`.
-pub fn longest_prefix_match(
+/// Returns the eligible clients at `address`, most specific first: by network size, then those with a NAS-Identifier.
+pub fn clients_at(
     clients: &[RadiusClientEntry],
     address: IpAddr,
     is_eligible: impl Fn(&RadiusClientEntry) -> bool,
-) -> Option<&RadiusClientEntry> {
-    let candidates = clients.iter().filter_map(|client| {
-        let networks = client.networks.iter().filter(|network| network.contains(&address));
-        Some((networks.map(IpNet::prefix_len).max()?, client))
-    });
-    candidates
-        .filter(|(_, client)| is_eligible(client))
-        .max_by_key(|(prefix, _)| *prefix)
-        .map(|(_, client)| client)
+) -> Vec<&RadiusClientEntry> {
+    let prefix_len = |client: &RadiusClientEntry| {
+        client.networks.iter().filter(|network| network.contains(&address)).map(IpNet::prefix_len).max()
+    };
+    let mut found: Vec<_> =
+        clients.iter().filter(|client| prefix_len(client).is_some() && is_eligible(client)).collect();
+    // The name breaks the tie if one certificate is valid for several clients.
+    found.sort_by_key(|&client| Reverse((prefix_len(client), client.nas.is_some(), &client.name)));
+    found
 }

@@ -34,11 +34,11 @@ pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
-pub use login_guard::{ChallengeOriginV1, EntryPoint, QuotaV1, SignedOutV1};
+pub use login_guard::{ChallengeOriginV1, EntryPoint, PasswordHintV1, PasswordTag, QuotaV1, SignedOutV1};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;
-pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusCredential};
+pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
 pub use session::{SessionStage, SessionV1};
 pub use token::{
     AutoResync, CREDENTIAL_ID, InfoValue, PAIRING_STATE_KEY, Pin, TokenInfo, TokenType, TokenV1, UsageV1,
@@ -93,6 +93,8 @@ pub enum Key {
     Quota(Arc<str>),
     /// The last time that all of an administrator's sessions were revoked. Requires format level 5.
     SignedOut(Arc<str>),
+    /// Hints about a user's directory password, keyed by [`Owner::key_text`]. Requires format level 5.
+    PasswordHint(Arc<str>),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -124,6 +126,9 @@ pub enum Record {
     ChallengeOrigin(Arc<ChallengeOriginV1>),
     Quota(Arc<QuotaV1>),
     SignedOut(SignedOutV1),
+    PasswordHint(Arc<PasswordHintV1>),
+    /// Requires format level 5.
+    RadiusClientV2(Arc<RadiusClientV2>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -179,7 +184,8 @@ impl Record {
                 | Self::Setting(_)
                 | Self::Policy(_)
                 | Self::Provider(_)
-                | Self::RadiusClient(_),
+                | Self::RadiusClient(_)
+                | Self::RadiusClientV2(_),
                 _,
             ) => {
                 vec![IndexKey::Configuration]
@@ -201,6 +207,7 @@ impl Record {
                 | Self::CachedLogin(_)
                 | Self::ChallengeOrigin(_)
                 | Self::Quota(_)
+                | Self::PasswordHint(_)
                 | Self::SignedOut(_)
                 | Self::Upgrades(_),
                 _,
@@ -219,6 +226,7 @@ impl Record {
             Self::ApiKey(key) => key.expires_at,
             Self::CachedLogin(login) => Some(login.expires_at),
             Self::ChallengeOrigin(origin) => Some(origin.expires_at),
+            Self::PasswordHint(hint) => Some(hint.expires_at),
             Self::Quota(quota) => Some(quota.expires_at),
             Self::SignedOut(signed_out) => Some(signed_out.expires_at),
             Self::Session(session) => Some(session.expires_at),
@@ -236,6 +244,7 @@ impl Record {
             | Self::Provider(_)
             | Self::ReportFloors(_)
             | Self::RadiusClient(_)
+            | Self::RadiusClientV2(_)
             | Self::Upgrades(_) => None,
         }
     }

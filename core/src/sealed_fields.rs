@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
     AdminV1, Channel, ClusterSecretV1, InfoValue, Key, MessageV1, Parameter, Pin, PolicyV1, ProviderV1,
-    RadiusClientV1, RadiusCredential, Record, ResolverV1, SettingV1, SettingValue, TokenV1,
+    RadiusClientV1, RadiusClientV2, RadiusCredential, Record, ResolverV1, SettingV1, SettingValue, TokenV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
@@ -47,12 +47,12 @@ impl Record {
                 content.map(|content| Self::Message(Arc::new(MessageV1 { content, ..(**message).clone() })))
             }
             (Self::RadiusClient(client), Key::RadiusClient(name)) => {
-                let RadiusCredential::Secret(secret) = &client.credential else { return Ok(None) };
-                let fresh =
-                    visit(Purpose::RadiusClient, name.as_str(), secret)?.map(RadiusCredential::Secret);
-                fresh.map(|credential| {
-                    Self::RadiusClient(Arc::new(RadiusClientV1 { credential, ..(**client).clone() }))
-                })
+                reseal_radius_client(client, name.as_str(), visit)?.map(Self::RadiusClient)
+            }
+            (Self::RadiusClientV2(client), Key::RadiusClient(name)) => {
+                let (base, options) =
+                    (reseal_radius_client(&client.base, name.as_str(), visit)?, client.options.clone());
+                base.map(|base| Self::RadiusClientV2(Arc::new(RadiusClientV2 { base, options })))
             }
             // These records have no secrets. This arm also covers key/record type mismatches, which cannot occur.
             (
@@ -76,9 +76,11 @@ impl Record {
                 | Self::ApiKey(_)
                 | Self::Session(_)
                 | Self::RadiusClient(_)
+                | Self::RadiusClientV2(_)
                 | Self::CachedLogin(_)
                 | Self::ChallengeOrigin(_)
                 | Self::Quota(_)
+                | Self::PasswordHint(_)
                 | Self::SignedOut(_)
                 | Self::Upgrades(_),
                 _,
@@ -118,9 +120,11 @@ impl Record {
             | Self::ApiKey(_)
             | Self::Session(_)
             | Self::RadiusClient(_)
+            | Self::RadiusClientV2(_)
             | Self::CachedLogin(_)
             | Self::ChallengeOrigin(_)
             | Self::Quota(_)
+            | Self::PasswordHint(_)
             | Self::SignedOut(_)
             | Self::Upgrades(_) => None,
             // Stored replies also contain a `PinHash`, but can be ignored because they expire after a minute.
@@ -204,6 +208,16 @@ fn reseal_provider<E>(
     new.config = config.unwrap_or(new.config);
     new.managed = managed.or(new.managed);
     Ok(Some(new))
+}
+
+fn reseal_radius_client<E>(
+    client: &RadiusClientV1,
+    name: &str,
+    visit: SealedVisitor<'_, E>,
+) -> Result<Option<Arc<RadiusClientV1>>, E> {
+    let RadiusCredential::Secret(secret) = &client.credential else { return Ok(None) };
+    let fresh = visit(Purpose::RadiusClient, name, secret)?.map(RadiusCredential::Secret);
+    Ok(fresh.map(|credential| Arc::new(RadiusClientV1 { credential, ..client.clone() })))
 }
 
 fn reseal_setting<E>(

@@ -130,8 +130,10 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::ReportFloors(_)
         | Record::Upgrades(_)
         | Record::Session(_)
+        | Record::RadiusClientV2(_)
         | Record::CachedLogin(_)
         | Record::Quota(_)
+        | Record::PasswordHint(_)
         | Record::SignedOut(_) => {}
     }
 }

@@ -1,4 +1,4 @@
-//! Character encoding detection and decoding for uploaded files.
+//! Character encoding detection and decoding for requests and uploaded files.
 
 use encoding_rs::Encoding;
 use zeroize::Zeroizing;
@@ -17,6 +17,20 @@ pub enum EncodingError {
         "unknown encoding '{0}'; supported encodings include utf-8, utf-16, windows-1252, iso-8859-15 and macintosh"
     )]
     Unknown(String),
+}
+
+/// Decodes UTF-8, falling back to Windows-1252, which is what clients that claim to send Latin-1 use in practice.
+#[must_use]
+pub fn utf8_or_windows_1252(bytes: &[u8]) -> String {
+    if let Ok(text) = str::from_utf8(bytes) {
+        return text.to_owned();
+    }
+    let mut decoder = encoding_rs::WINDOWS_1252.new_decoder_without_bom_handling();
+    // Reserve the worst case, because reallocating would leave copies of secrets in memory.
+    let mut text = String::with_capacity(decoder.max_utf8_buffer_length(bytes.len()).unwrap_or(0));
+    // This cannot fail: there is enough room, and every byte is a character.
+    let _ = decoder.decode_to_string(bytes, &mut text, true);
+    text
 }
 
 /// Decodes a file as UTF-8 or UTF-16, or else in the encoding given by `label` or the XML declaration.

@@ -19,7 +19,7 @@ FROM scratch
 COPY --from=build /root-of-image /
 USER 65532:65532
 VOLUME /var/lib/tessera
-EXPOSE 7480 7580 1812/udp 2083
+EXPOSE 7480 7580 1812/udp 1813/udp 2083
 STOPSIGNAL SIGTERM
 # Checks the local node. Kubernetes ignores this and uses its own probes.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s \

@@ -432,6 +432,9 @@ def check_configuration():
     assert "listen" not in node_toml()["http"] and "radius" not in node_toml()
     radius = node_toml("radius.enabled=true", "radius.clientCaFile=ca", "files.ca=text")["radius"]
     assert radius == {"listen": ":1812", "tls_listen": ":2083", "client_ca_file": "/srv/tessera/ca"}
+    services = [item for item in render(sets=["radius.enabled=true"]) if item["kind"] == "Service"]
+    udp_ports = [port for service in services for port in service["spec"]["ports"] if port.get("protocol") == "UDP"]
+    assert {port["port"]: port["targetPort"] for port in udp_ports} == {1812: "radius", 1813: "radius"}
     both = node_toml("ipv6=true")
     assert (both["http"]["listen"], both["cluster"]["listen"]) == ("[::]:7480", "[::]:7580")
     for sets, seconds in [([], 10), (["http.drainSeconds=25"], 25), (["config.http.drain_seconds=90"], 90)]:

@@ -21,7 +21,7 @@ from gateway_packets import (
     response_authenticator,
     start_proxy,
 )
-from pods import TIMEOUT, wait_for
+from tools import TIMEOUT, wait_for
 
 PROXY, TLS_PROXY, EAP_PROXY = (("127.0.0.1", port) for port in (1912, 1913, 1914))
 # Reply attributes in policy syntax, and as radclient decodes them with its own dictionaries.
@@ -126,7 +126,7 @@ class RadiusTests:
         assert not any(
             run_concurrently(
                 lambda: log_in(RADIUS[0], "another secret", "gina", right, seconds=1),
-                lambda: radclient(RADIUS[0], self.secret, {"User-Name": "gina"}, "acct", seconds=1),
+                lambda: radclient(RADIUS[0], self.secret, {"User-Name": "gina"}, "disconnect", seconds=1),
                 lambda: truncated.send(0, seconds=1)[0],
                 lambda: self.request("gina", right).send(0, "127.0.0.99", 1)[0],
                 lambda: self.request("gina", right).send(0, "127.0.0.2", 1)[0],

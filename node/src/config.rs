@@ -68,6 +68,7 @@ const KEYS: &[(&str, ValueType)] = &[
     ("http.selfservice_dir", ValueType::Text),
     ("http.metrics_clients", ValueType::List),
     ("radius.listen", ValueType::Text),
+    ("radius.accounting_listen", ValueType::Text),
     ("radius.tls_listen", ValueType::Text),
     ("radius.client_ca_file", ValueType::Text),
     ("session.lifetime_seconds", ValueType::Number),

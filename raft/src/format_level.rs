@@ -20,7 +20,7 @@ pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// | 2 | the list of upgrades |
 /// | 3 | rewinding the state's time |
 /// | 4 | push and security key tokens; user sessions; RADIUS clients, cached logins |
-/// | 5 | challenge origins; prompt and message counters; administrator sign-outs |
+/// | 5 | challenge origins; prompt and message counters; administrator sign-outs; RADIUS client options |
 pub const FORMAT_LEVEL: u32 = 5;
 
 /// The level that introduced `Command::SetTimeBack`.

@@ -18,6 +18,8 @@ pub fn read(params: &mut Params) -> Result<SetRadiusClient, Refusal> {
         certificate: params.text("certificate").map(str::to_owned),
         realm: params.text("realm").map(str::to_owned),
         allows_unsigned: params.flag("allow_unsigned")?,
+        nas_identifier: params.text("nas_identifier").map(str::to_owned),
+        records_accounting: params.flag("record_accounting")?,
     })
 }
 
@@ -38,11 +40,12 @@ pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
         user: call.params.required("user")?.to_owned(),
         password: Some(call.params.take_secret("pass").ok_or(Refusal::MissingParameter("pass"))?),
         state: call.params.owned("state"),
+        nas_identifier: call.params.owned("nas_identifier"),
         ..RadiusLogin::default()
     };
     let (verdict, reason) = call.run_as(ACTION, TestRadiusClient(login)).await?;
     let (reply, attributes) = match verdict.into() {
-        RadiusAnswer::Accept(attributes) => {
+        RadiusAnswer::Accept(attributes) | RadiusAnswer::AcceptMsChap(attributes, _) => {
             ("Access-Accept", attributes.into_iter().map(Into::into).collect())
         }
         RadiusAnswer::Reject => ("Access-Reject", Vec::new()),

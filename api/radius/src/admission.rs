@@ -1,4 +1,4 @@
-//! Decides which packets to process. Dropping a packet is cheap: at most one HMAC, with no task or audit row.
+//! Decides which packets to process. Dropping a packet is cheap: it needs no task or audit row.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -9,11 +9,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tessera_api_http::metrics::EndpointMetrics;
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::state::SharedState;
-use tessera_core::algo::radius::dictionary::{EAP_MESSAGE, PROXY_STATE};
-use tessera_core::algo::radius::{ACCESS_REQUEST, Authenticator, Packet, STATUS_SERVER, Signature};
-use tessera_core::radius_client::{RadiusClientEntry, longest_prefix_match};
+use tessera_core::algo::radius::dictionary::PROXY_STATE;
+use tessera_core::algo::radius::{
+    ACCESS_ACCEPT, ACCESS_REQUEST, ACCOUNTING_REQUEST, ACCOUNTING_RESPONSE, Authenticator, COA_NAK,
+    COA_REQUEST, DISCONNECT_NAK, DISCONNECT_REQUEST, Packet, PacketBuilder, STATUS_SERVER,
+};
+use tessera_core::radius_client::{RadiusClientEntry, clients_at};
 use tessera_core::user::{RadiusClientName, RealmName};
 use zeroize::Zeroizing;
+
+use crate::recent_events::RecentEvents;
+use crate::sender::{Sender, authenticate};
 
 /// The maximum number of concurrent requests, including those waiting for a phone.
 const IN_FLIGHT_MAX: usize = 4096;
@@ -21,10 +27,52 @@ const IN_FLIGHT_MAX: usize = 4096;
 /// The key for detecting retransmissions (RFC 5080 section 2.2.2).
 type PacketKey = (SocketAddr, u8, Authenticator);
 
+/// The listener that received a packet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Port {
+    Udp,
+    /// A UDP port that serves no logins.
+    Accounting,
+    Tls,
+}
+
+/// How a request is handled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Service {
+    Login,
+    /// A login whose NAS-Identifier matches no client.
+    UnknownNas,
+    Accounting,
+    RecordedAccounting,
+    HealthCheck {
+        reply_code: u8,
+    },
+    /// A request that a TLS server must decline explicitly (RFC 6614 section 2.5).
+    Unsupported {
+        reply_code: u8,
+    },
+}
+
+impl Port {
+    const fn service(self, code: u8) -> Option<Service> {
+        Some(match (code, self) {
+            (ACCESS_REQUEST, Self::Udp | Self::Tls) => Service::Login,
+            (ACCOUNTING_REQUEST, _) => Service::Accounting,
+            (STATUS_SERVER, Self::Accounting) => Service::HealthCheck { reply_code: ACCOUNTING_RESPONSE },
+            (STATUS_SERVER, _) => Service::HealthCheck { reply_code: ACCESS_ACCEPT },
+            (DISCONNECT_REQUEST, Self::Tls) => Service::Unsupported { reply_code: DISCONNECT_NAK },
+            (COA_REQUEST, Self::Tls) => Service::Unsupported { reply_code: COA_NAK },
+            _ => return None,
+        })
+    }
+}
+
 /// State shared by all requests.
 pub(crate) struct Server {
     pub(crate) shared: Arc<SharedState>,
     pub(crate) metrics: EndpointMetrics,
+    pub(crate) accounting_metrics: EndpointMetrics,
+    pub(crate) recent_events: RecentEvents,
     in_flight: Mutex<BTreeSet<PacketKey>>,
     is_stopped: AtomicBool,
 }
@@ -33,11 +81,21 @@ pub(crate) struct Server {
 pub(crate) struct AdmittedRequest {
     pub(crate) server: Arc<Server>,
     pub(crate) peer: SocketAddr,
+    pub(crate) service: Service,
     pub(crate) client: RadiusClientName,
     pub(crate) realm: Option<RealmName>,
     pub(crate) secret: Zeroizing<Vec<u8>>,
     pub(crate) bytes: Zeroizing<Vec<u8>>,
     identity: PacketKey,
+}
+
+impl AdmittedRequest {
+    /// Starts a reply that echoes the request's Proxy-State attributes.
+    pub(crate) fn start_reply(&self, code: u8, request: &Packet<'_>) -> Option<PacketBuilder<'_>> {
+        let mut reply = PacketBuilder::new(code, request.identifier, request.authenticator, &self.secret);
+        request.all(PROXY_STATE).try_for_each(|state| reply.add(PROXY_STATE, state)).ok()?;
+        Some(reply)
+    }
 }
 
 impl Drop for AdmittedRequest {
@@ -50,6 +108,8 @@ impl Server {
     pub(crate) fn new(shared: Arc<SharedState>) -> Self {
         Self {
             metrics: shared.metrics.endpoint("radius"),
+            accounting_metrics: shared.metrics.endpoint("radius_accounting"),
+            recent_events: RecentEvents::default(),
             shared,
             in_flight: Mutex::default(),
             is_stopped: false.into(),
@@ -78,15 +138,14 @@ impl Server {
         self: &Arc<Self>,
         bytes: &[u8],
         peer: SocketAddr,
+        port: Port,
         is_eligible: impl Fn(&RadiusClientEntry) -> bool,
     ) -> Result<AdmittedRequest, DropReason> {
         let configuration = self.shared.node.configuration();
-        let client = longest_prefix_match(&configuration.radius_clients, peer.ip(), is_eligible)
-            .ok_or(DropReason::UnknownClient);
+        let candidates = clients_at(&configuration.radius_clients, peer.ip(), is_eligible);
         // Catch panics. A single loop receives all packets, so one bad packet could otherwise stop RADIUS on all nodes.
-        let check = |client| catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, client)));
-        client
-            .and_then(|client| check(client).unwrap_or(Err(DropReason::Malformed)))
+        catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, port, &candidates)))
+            .unwrap_or(Err(DropReason::Malformed))
             .inspect_err(|reason| self.record_drop(*reason, peer))
     }
 
@@ -94,19 +153,21 @@ impl Server {
         self: &Arc<Self>,
         bytes: &[u8],
         peer: SocketAddr,
-        client: &RadiusClientEntry,
+        port: Port,
+        candidates: &[&RadiusClientEntry],
     ) -> Result<AdmittedRequest, DropReason> {
+        if candidates.is_empty() {
+            return Err(DropReason::UnknownClient);
+        }
         let packet = Packet::read(bytes).ok_or(DropReason::Malformed)?;
-        if !matches!(packet.code, ACCESS_REQUEST | STATUS_SERVER) {
-            return Err(DropReason::UnsupportedCode);
-        }
-        let secret = client.secret(&self.shared.node.keyring()).map_err(|_| DropReason::UnreadableSecret)?;
-        match packet.signature(&packet.authenticator, &secret) {
-            Signature::Valid => {}
-            Signature::Absent if may_be_unsigned(client, &packet) => {}
-            Signature::Absent => return Err(DropReason::Unsigned),
-            Signature::Invalid => return Err(DropReason::WrongSecret),
-        }
+        let service = port.service(packet.code).ok_or(DropReason::UnsupportedCode)?;
+        let Sender { client, secret, matches_nas } =
+            authenticate(candidates, &packet, &self.shared.node.keyring())?;
+        let service = match (service, matches_nas) {
+            (Service::Login, false) => Service::UnknownNas,
+            (Service::Accounting, true) if client.options.records_accounting => Service::RecordedAccounting,
+            _ => service,
+        };
         let identity = (peer, packet.identifier, packet.authenticator);
         let mut in_flight = self.in_flight();
         if in_flight.len() >= IN_FLIGHT_MAX || self.is_stopped.load(Ordering::Relaxed) {
@@ -119,6 +180,7 @@ impl Server {
         Ok(AdmittedRequest {
             server: self.clone(),
             peer,
+            service,
             client,
             realm,
             secret,
@@ -126,14 +188,4 @@ impl Server {
             identity,
         })
     }
-}
-
-/// Returns true if the packet may omit the Message-Authenticator. Over UDP, only plain logins may do so.
-///
-/// The RFCs require signing EAP and Status-Server, and Proxy-State lets an attacker inject chosen bytes into a reply
-/// (CVE-2024-3596).
-fn may_be_unsigned(client: &RadiusClientEntry, packet: &Packet<'_>) -> bool {
-    let is_plain =
-        packet.code == ACCESS_REQUEST && packet.get(PROXY_STATE).or(packet.get(EAP_MESSAGE)).is_none();
-    client.certificate().is_some() || (client.record.allows_unsigned && is_plain)
 }

@@ -4,36 +4,60 @@ use std::time::{Duration, Instant};
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
+use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::reply::ReplyOutcome;
 use tessera_api_http::request_id::RequestId;
 use tessera_api_http::throttle::{self, LimitState, RejectionDelay, guarded};
+use tessera_core::algo::chap::{self, ChapResponse};
 use tessera_core::algo::radius::dictionary::{
-    CALLING_STATION_ID, EAP_MESSAGE, PROXY_STATE, REPLY_MESSAGE, ReplyAttribute, STATE, USER_NAME,
-    USER_PASSWORD,
+    CALLING_STATION_ID, EAP_MESSAGE, ERROR_CAUSE, NAS_IDENTIFIER, PROXY_STATE, REPLY_MESSAGE, STATE,
+    USER_NAME, USER_PASSWORD,
 };
+use tessera_core::algo::radius::reply_attribute::ReplyAttribute;
 use tessera_core::algo::radius::{
-    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, Packet, PacketBuilder, STATUS_SERVER, VALUE_MAX,
+    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, Packet, PacketBuilder, VALUE_MAX,
 };
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::facts::Caller;
-use tessera_core::secret::SecretText;
+use tessera_core::secret::{SecretText, hmac_sha256};
+use tessera_core::text_encoding::utf8_or_windows_1252;
 use tessera_node::RunError;
 
-use crate::admission::AdmittedRequest;
+use crate::accounting::acknowledge;
+use crate::admission::{AdmittedRequest, Service};
 
 /// The EAP Failure packet code (RFC 3748 section 4.2).
 const EAP_FAILURE: u8 = 4;
+/// A value of Error-Cause (RFC 5176 section 3.5).
+const UNSUPPORTED_EXTENSION: u32 = 406;
 
 impl AdmittedRequest {
     /// Returns the encoded reply, or `None` if the cluster is unavailable.
     pub(crate) async fn reply(&self) -> Option<Vec<u8>> {
         let (packet, shared) = (Packet::read(&self.bytes)?, &self.server.shared);
-        if packet.code == STATUS_SERVER {
-            shared.node.readiness().ok()?;
-            return self.encode_reply(&packet, &RadiusAnswer::Accept(Vec::new()));
+        match self.service {
+            Service::Login => self.log_in(packet).await,
+            Service::UnknownNas => {
+                self.server.record_drop(DropReason::UnknownNasIdentifier, self.peer);
+                Some(self.start_reply(ACCESS_REJECT, &packet)?.finish())
+            }
+            Service::Accounting | Service::RecordedAccounting => acknowledge(self, &packet).await,
+            Service::HealthCheck { reply_code } => {
+                shared.node.readiness().ok()?;
+                Some(self.start_reply(reply_code, &packet)?.finish())
+            }
+            Service::Unsupported { reply_code } => {
+                let mut reply = self.start_reply(reply_code, &packet)?;
+                reply.add(ERROR_CAUSE, &UNSUPPORTED_EXTENSION.to_be_bytes()).ok()?;
+                Some(reply.finish())
+            }
         }
+    }
+
+    async fn log_in(&self, packet: Packet<'_>) -> Option<Vec<u8>> {
+        let shared = &self.server.shared;
         let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
         let answer = self.answer_with_limits(self.parse_login(&packet)).await;
         self.server.metrics.observe(outcome(&answer), begin.elapsed());
@@ -53,12 +77,20 @@ impl AdmittedRequest {
             key.update(u8::try_from(value.len()).unwrap_or(u8::MAX).to_be_bytes());
             key.update(value);
         }
+        let chap = ChapResponse::read(packet).map(Box::new);
+        if let Some(response) = &chap {
+            // Include the secret, or the stored key would allow offline guesses at the credential.
+            key.update(hmac_sha256(&self.secret, &[&response.to_bytes()]));
+        }
         RadiusLogin {
             radius_client: self.client.to_string(),
             user: non_empty(USER_NAME).unwrap_or_default(),
             password: packet.password(&self.secret).map(|password| SecretText::new(decode_text(&password))),
+            chap,
+            is_password_too_long: packet.is_password_too_long(),
             state: non_empty(STATE),
             station: non_empty(CALLING_STATION_ID),
+            nas_identifier: packet.line(NAS_IDENTIFIER),
             idempotency_key: Some(HEXLOWER.encode(&key.finalize())),
         }
     }
@@ -73,7 +105,7 @@ impl AdmittedRequest {
         };
         let client = self.peer.ip().to_string();
         let networks = shared.failures.client_keys(&client);
-        let keys = shared.failures.radius_keys(&networks, &user, &shared.node.configuration().settings);
+        let keys = shared.failures.radius_keys(&networks, &user, &shared.node.configuration());
         if throttle::rate_limited(shared, &keys).is_some() {
             return Ok(RadiusAnswer::Reject);
         }
@@ -118,19 +150,23 @@ impl AdmittedRequest {
 
     fn encode_reply(&self, request: &Packet<'_>, answer: &RadiusAnswer) -> Option<Vec<u8>> {
         let code = match answer {
-            RadiusAnswer::Accept(_) => ACCESS_ACCEPT,
+            RadiusAnswer::Accept(_) | RadiusAnswer::AcceptMsChap(..) => ACCESS_ACCEPT,
             RadiusAnswer::Reject => ACCESS_REJECT,
             RadiusAnswer::Challenge { .. } => ACCESS_CHALLENGE,
         };
         let mut reply = PacketBuilder::new(code, request.identifier, request.authenticator, &self.secret);
+        if let RadiusAnswer::AcceptMsChap(_, session) = answer {
+            chap::add_success(&mut reply, session, &request.authenticator, &self.secret).ok()?;
+        }
         match answer {
-            RadiusAnswer::Accept(attributes) => {
+            RadiusAnswer::Accept(attributes) | RadiusAnswer::AcceptMsChap(attributes, _) => {
                 for (name, text) in attributes {
                     let (kind, value) = ReplyAttribute::find(name)?.encode(text).ok()?;
                     reply.add(kind, &value).ok()?;
                 }
             }
             RadiusAnswer::Reject => {
+                chap::add_failure(&mut reply, request).ok()?;
                 if let Some([_, identifier, ..]) = request.get(EAP_MESSAGE) {
                     reply.add(EAP_MESSAGE, &[EAP_FAILURE, *identifier, 0, 4]).ok()?;
                 }
@@ -152,14 +188,14 @@ impl AdmittedRequest {
 
 const fn outcome(answer: &Result<RadiusAnswer, RunError>) -> ReplyOutcome {
     match answer {
-        Ok(RadiusAnswer::Accept(_)) => ReplyOutcome::Ok,
+        Ok(RadiusAnswer::Accept(_) | RadiusAnswer::AcceptMsChap(..)) => ReplyOutcome::Ok,
         Ok(RadiusAnswer::Reject | RadiusAnswer::Challenge { .. }) => ReplyOutcome::Rejected,
         Err(_) => ReplyOutcome::Unavailable,
     }
 }
 
-/// Decodes UTF-8, falling back to Latin-1 like the HTTP API. Strips the NUL terminator that some devices send.
+/// Decodes UTF-8, falling back to Windows-1252 like the HTTP API. Strips the NUL terminator that some devices send.
 fn decode_text(bytes: &[u8]) -> String {
     let bytes = bytes.strip_suffix(&[0]).unwrap_or(bytes);
-    str::from_utf8(bytes).map_or_else(|_| bytes.iter().copied().map(char::from).collect(), str::to_owned)
+    utf8_or_windows_1252(bytes)
 }

@@ -3,8 +3,11 @@
 //! The server replies only to registered clients, and only once the result is committed. If the commit fails, it drops
 //! the packet so that the client fails over to another node.
 
+mod accounting;
 mod admission;
 mod exchange;
+mod recent_events;
+mod sender;
 mod tls;
 mod udp;
 
@@ -22,7 +25,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
-use self::admission::Server;
+use self::admission::{Port, Server};
 use self::udp::Socket;
 
 /// How often to poll for in-flight requests during shutdown.
@@ -32,6 +35,7 @@ const DRAIN_POLL: Duration = Duration::from_millis(20);
 pub struct Radius {
     server: Arc<Server>,
     udp: Option<Socket>,
+    accounting: Option<Socket>,
     tls: Option<(TcpListener, TlsAcceptor)>,
 }
 
@@ -43,13 +47,20 @@ impl std::fmt::Debug for Radius {
 
 impl Radius {
     pub fn new(shared: Arc<SharedState>) -> Self {
-        Self { server: Arc::new(Server::new(shared)), udp: None, tls: None }
+        Self { server: Arc::new(Server::new(shared)), udp: None, accounting: None, tls: None }
     }
 
     /// Listens on a UDP socket and returns its address.
     pub fn listen(&mut self, socket: std::net::UdpSocket) -> io::Result<SocketAddr> {
         let address = socket.local_addr()?;
         self.udp = Some(Socket::new(socket)?);
+        Ok(address)
+    }
+
+    /// Listens on a UDP socket for accounting only, and returns its address.
+    pub fn listen_accounting(&mut self, socket: std::net::UdpSocket) -> io::Result<SocketAddr> {
+        let address = socket.local_addr()?;
+        self.accounting = Some(Socket::new(socket)?);
         Ok(address)
     }
 
@@ -75,9 +86,10 @@ impl Radius {
     }
 
     async fn run(self, drain_timeout: Duration, mut serving: watch::Receiver<ServerState>) {
-        let Self { server, udp, tls } = self;
+        let Self { server, udp, accounting, tls } = self;
         tokio::select! {
-            Some(()) = async { udp::serve(&server, Arc::new(udp?)).await; Some(()) } => {}
+            Some(()) = async { udp::serve(&server, Arc::new(udp?), Port::Udp).await; Some(()) } => {}
+            Some(()) = async { udp::serve(&server, Arc::new(accounting?), Port::Accounting).await; Some(()) } => {}
             Some(()) = async { tls::serve(&server, tls?).await; Some(()) } => {}
             () = async { drop(serving.wait_for(|now| *now == ServerState::Stopped).await) } => {}
         }

@@ -11,7 +11,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::server::{ACCEPT_BACKOFF, canonical};
 use tessera_core::algo::radius::{HEADER, PACKET_MAX};
-use tessera_core::radius_client::{RadiusClientEntry, longest_prefix_match};
+use tessera_core::radius_client::{RadiusClientEntry, clients_at};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
@@ -20,7 +20,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use zeroize::Zeroizing;
 
-use crate::admission::Server;
+use crate::admission::{Port, Server};
 
 const CONNECTIONS_MAX: usize = 1024;
 /// Concurrent requests per connection: one for each RADIUS identifier.
@@ -39,10 +39,10 @@ pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListen
             continue;
         };
         let (server, acceptor, peer) = (server.clone(), acceptor.clone(), canonical(peer));
-        if longest_prefix_match(&server.shared.node.configuration().radius_clients, peer.ip(), |client| {
+        if clients_at(&server.shared.node.configuration().radius_clients, peer.ip(), |client| {
             client.certificate().is_some()
         })
-        .is_none()
+        .is_empty()
         {
             server.record_drop(DropReason::UnknownClient, peer);
             continue;
@@ -90,7 +90,7 @@ async fn serve_connection(
         while let (Ok(permit), Some(packet)) =
             (replies.clone().reserve_owned().await, read_packet(&mut incoming).await)
         {
-            match server.admit(&packet, peer, is_eligible) {
+            match server.admit(&packet, peer, Port::Tls, is_eligible) {
                 Ok(request) => {
                     tokio::spawn(async move { request.reply().await.map(|reply| permit.send(reply)) });
                 }

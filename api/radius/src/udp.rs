@@ -17,7 +17,7 @@ use tessera_core::algo::radius::PACKET_MAX;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
 
-use crate::admission::Server;
+use crate::admission::{Port, Server};
 
 /// Receive buffer size for bursts, such as all users reconnecting after a VPN restart. The kernel may grant less.
 const RECEIVE_BUFFER_BYTES: usize = 4 * 1024 * 1024;
@@ -81,7 +81,7 @@ impl Socket {
 }
 
 /// Receives and answers packets forever.
-pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
+pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port) {
     let (mut packet, mut control) = (vec![0; PACKET_MAX], nix::cmsg_space!(in6_pktinfo));
     loop {
         let received =
@@ -93,7 +93,8 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
             continue;
         };
         let bytes = packet.get(..length).unwrap_or_default();
-        let Ok(request) = server.admit(bytes, canonical(route.peer), |client| client.certificate().is_none())
+        let Ok(request) =
+            server.admit(bytes, canonical(route.peer), port, |client| client.certificate().is_none())
         else {
             continue;
         };

@@ -133,6 +133,7 @@ impl SecretOptions {
                 .with_context(|| format!("{} is not valid UTF-8", path.display()))?;
             SecretText::from(trim_secret_line(text))
         };
+        prompt::warn_about_whitespace(text.expose());
         if text.expose().is_empty() {
             return Err(UsageError("the passphrase is empty".to_owned()).into());
         }

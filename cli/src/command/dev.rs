@@ -49,7 +49,7 @@ pub(crate) struct Dev {
     /// Cluster port of the first node [default: 7580]
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
     cluster_port: Option<u16>,
-    /// RADIUS port (UDP) of the first node [default: 7680, or none with --http-port]
+    /// RADIUS login and accounting port of the first node [default: 7680, or none with --http-port]
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
     radius_port: Option<u16>,
     /// Password for the administrator `admin`, saved in the data directory [default: random]

@@ -63,10 +63,18 @@ pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> a
 
 /// Reads a secret from a file, or from standard input if `path` is `-`.
 pub(super) fn read_secret(path: &str) -> anyhow::Result<Secret> {
-    if path == "-" {
-        return secret_from_stdin("Account password");
+    let input =
+        if path == "-" { secret_from_stdin("Account password")? } else { Secret::new(read_text(path)?) };
+    let secret = trim_secret_line(input.expose());
+    warn_about_whitespace(secret);
+    Ok(Secret::new(secret))
+}
+
+/// Warns if a secret starts or ends with whitespace. That is valid in a password, but rarely intended.
+pub(super) fn warn_about_whitespace(secret: &str) {
+    if secret.trim().len() < secret.len() {
+        output::note("warning: the secret starts or ends with whitespace, which is kept as part of it");
     }
-    Ok(Secret::new(trim_secret_line(&read_text(path)?)))
 }
 
 /// Reads a user-specified text file.

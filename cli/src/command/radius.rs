@@ -2,7 +2,8 @@
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{Client, RadiusClientChange, RadiusClients, Secret};
+use tessera_client::{Client, RadiusClientChange, RadiusClientOptions, RadiusClients, Secret};
+use tessera_core::user_input::trim_secret_line;
 
 use super::prompt::{self, Confirmation};
 use crate::output::{self, Format};
@@ -37,6 +38,9 @@ pub(crate) enum ClientCommand {
         /// Answer the challenge with this State attribute
         #[arg(long)]
         state: Option<String>,
+        /// NAS-Identifier that policies see [default: the client's]
+        #[arg(long, value_name = "ID")]
+        nas_identifier: Option<String>,
     },
     /// Remove a RADIUS client.
     Remove {
@@ -66,6 +70,12 @@ pub(crate) struct ClientOptions {
     /// Accept requests without a Message-Authenticator attribute
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     allow_unsigned: Option<bool>,
+    /// Match only requests with this NAS-Identifier; empty for any
+    #[arg(long, value_name = "ID")]
+    nas_identifier: Option<String>,
+    /// Write the start and end of sessions to the audit log
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    record_accounting: Option<bool>,
 }
 
 impl Radius {
@@ -75,7 +85,9 @@ impl Radius {
             ClientCommand::Add(options) => options.store(client, format, true).await,
             ClientCommand::Set(options) => options.store(client, format, false).await,
             ClientCommand::List => list(client, format).await,
-            ClientCommand::Test { name, login, state } => test(client, format, (&name, &login), state).await,
+            ClientCommand::Test { name, login, state, nas_identifier } => {
+                test(client, format, (&name, &login), nas_identifier.as_deref(), state).await
+            }
             ClientCommand::Remove { name, confirmation } => {
                 confirmation.confirm(&format!("Remove RADIUS client {name} and its shared secret?"))?;
                 client.remove_radius_client(&name).await?;
@@ -87,12 +99,26 @@ impl Radius {
 
 impl ClientOptions {
     async fn store(self, client: &Client, format: Format, is_new: bool) -> anyhow::Result<()> {
-        let Self { name, address, realm, secret_file, certificate, allow_unsigned } = self;
-        let secret = match secret_file.as_deref() {
-            Some("-") => Some(prompt::secret_from_stdin("Shared secret")?),
-            file => file.map(prompt::read_secret).transpose()?,
-        };
-        anyhow::ensure!(secret.as_ref().is_none_or(|secret| !secret.is_empty()), "the secret is empty");
+        let Self {
+            name,
+            address,
+            realm,
+            secret_file,
+            certificate,
+            allow_unsigned,
+            nas_identifier,
+            record_accounting,
+        } = self;
+        let secret = secret_file.as_deref().map(read_shared_secret).transpose()?;
+        if nas_identifier.is_some() || record_accounting.is_some() {
+            anyhow::ensure!(
+                client.radius_clients().await?.supports_options,
+                "--nas-identifier and --record-accounting can be used once all nodes run this version"
+            );
+        }
+        let mut options = RadiusClientOptions::default();
+        options.nas_identifier = nas_identifier;
+        options.record_accounting = record_accounting;
         let addresses = (!address.is_empty()).then(|| address.join(","));
         let change = RadiusClientChange {
             is_new: Some(is_new),
@@ -102,7 +128,7 @@ impl ClientOptions {
             realm,
             allow_unsigned,
         };
-        let generated = client.set_radius_client(&name, &change).await?;
+        let generated = client.set_radius_client_with(&name, &change, &options).await?;
         let generated = generated.as_ref().map(Secret::expose);
         let message = format!("RADIUS client {name} {}", if is_new { "added" } else { "changed" });
         if generated.is_some() && format == Format::Text {
@@ -110,6 +136,23 @@ impl ClientOptions {
         }
         output::result(format, generated.unwrap_or(&message), &json!({ "name": name, "secret": generated }))
     }
+}
+
+/// Reads a shared secret. Stray whitespace is removed, because the only symptom would be a gateway that gets no replies.
+fn read_shared_secret(path: &str) -> anyhow::Result<Secret> {
+    let input = if path == "-" {
+        prompt::secret_from_stdin("Shared secret")?
+    } else {
+        Secret::new(prompt::read_text(path)?)
+    };
+    let line = trim_secret_line(input.expose());
+    let secret = line.trim();
+    anyhow::ensure!(!secret.is_empty(), "the secret is empty");
+    anyhow::ensure!(!secret.contains(['\r', '\n']), "the secret must be a single line");
+    if secret.len() < line.len() {
+        output::note("ignored the whitespace around the secret");
+    }
+    Ok(Secret::new(secret))
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
@@ -123,9 +166,17 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
             None if entry.allow_unsigned => "UDP, unsigned allowed".to_owned(),
             None => "UDP".to_owned(),
         };
-        vec![entry.name, entry.addresses.join(","), entry.realm.unwrap_or_default(), transport]
+        let accounting = if entry.record_accounting { "recorded" } else { "" };
+        vec![
+            entry.name,
+            entry.addresses.join(","),
+            entry.realm.unwrap_or_default(),
+            transport,
+            entry.nas_identifier.unwrap_or_default(),
+            accounting.to_owned(),
+        ]
     });
-    output::table(&["NAME", "ADDRESSES", "REALM", "TRANSPORT"], rows);
+    output::table(&["NAME", "ADDRESSES", "REALM", "TRANSPORT", "NAS-IDENTIFIER", "ACCOUNTING"], rows);
     print_warnings(&all);
     Ok(())
 }
@@ -147,6 +198,7 @@ async fn test(
     client: &Client,
     format: Format,
     (name, login): (&str, &str),
+    nas_identifier: Option<&str>,
     mut state: Option<String>,
 ) -> anyhow::Result<()> {
     let all = client.radius_clients().await?;
@@ -154,7 +206,8 @@ async fn test(
     print_warnings(&all);
     loop {
         let pass = prompt::secret_from_stdin(if state.is_some() { "Answer" } else { "PIN and OTP" })?;
-        let result = client.test_radius_client(name, login, &pass, state.as_deref()).await?;
+        let result =
+            client.test_radius_client_as(name, nas_identifier, login, &pass, state.as_deref()).await?;
         output::result(format, &result.reply, &result)?;
         for (name, value) in result.attributes.iter().filter(|_| format == Format::Text) {
             output::line(&format!("  {name} = {value}"));

@@ -153,19 +153,22 @@ fn bind_port(address: SocketAddr) -> io::Result<TcpSocket> {
 /// The RADIUS sockets, bound before the node replays its log.
 struct RadiusPorts {
     udp: Option<UdpSocket>,
+    accounting: Option<UdpSocket>,
     tls: Option<TcpSocket>,
 }
 
 impl RadiusPorts {
     fn bind(config: &NodeConfig) -> anyhow::Result<Self> {
         let listen_error = |address| format!("cannot listen for RADIUS on {address}");
-        let udp = config.radius.listen.map(|address| UdpSocket::bind(address).context(listen_error(address)));
+        let bind_udp = |address: SocketAddr| UdpSocket::bind(address).context(listen_error(address));
+        let udp = config.radius.listen.map(bind_udp);
+        let accounting = config.radius.accounting_listen.map(bind_udp);
         let tls = config
             .radius
             .tls
             .as_ref()
             .map(|(address, _)| bind_port(*address).context(listen_error(*address)));
-        Ok(Self { udp: udp.transpose()?, tls: tls.transpose()? })
+        Ok(Self { udp: udp.transpose()?, accounting: accounting.transpose()?, tls: tls.transpose()? })
     }
 
     /// Hands the sockets to the RADIUS server. TLS uses the HTTPS certificate, or the node certificate if
@@ -174,6 +177,10 @@ impl RadiusPorts {
         if let Some(socket) = self.udp {
             let address = radius.listen(socket)?;
             tracing::info!(radius.listen = %address, "listening for RADIUS");
+        }
+        if let Some(socket) = self.accounting {
+            let address = radius.listen_accounting(socket)?;
+            tracing::info!(radius.accounting_listen = %address, "listening for RADIUS accounting");
         }
         let Some((port, (address, client_cas))) = self.tls.zip(config.radius.tls.as_ref()) else {
             return Ok(());

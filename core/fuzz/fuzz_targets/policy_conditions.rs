@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use libfuzzer_sys::fuzz_target;
 use tessera_core::decision::Stop;
-use tessera_core::policy::condition::client::ClientCondition;
+use tessera_core::policy::condition::client::{ClientCondition, RequestClient};
 use tessera_core::policy::condition::realm::RealmCondition;
 use tessera_core::policy::condition::time::TimeCondition;
 use tessera_core::policy::condition::user::UserCondition;
@@ -44,7 +44,8 @@ fuzz_target!(|input: (&str, &str, &str, &str, u64, u32)| {
     let class = RealmCondition::parse(realm).specificity("r1");
     assert!(class.is_none() || !excludes_only(realm, ','));
     if let Ok(condition) = ClientCondition::parse(client) {
-        let class = condition.specificity(IpAddr::from(address.to_be_bytes()));
+        let class = condition
+            .specificity(RequestClient { address: Some(IpAddr::from(address.to_be_bytes())), nas: None });
         assert!(class.is_none() || !excludes_only(client, ','));
     }
     if let Ok(condition) = TimeCondition::parse(time) {

@@ -1,6 +1,11 @@
 //! RADIUS packets, for servers and clients (RFC 2865; RFC 2869 section 5.14 for Message-Authenticator).
 
+pub mod accounting;
+mod attribute_names;
+pub(crate) mod data_type;
 pub mod dictionary;
+pub mod reply_attribute;
+mod value_names;
 
 use std::fmt;
 
@@ -10,6 +15,7 @@ use zeroize::Zeroizing;
 
 use self::dictionary::{MESSAGE_AUTHENTICATOR, USER_PASSWORD};
 use crate::secret::constant_time_eq;
+use crate::text_encoding::utf8_or_windows_1252;
 
 pub const PACKET_MAX: usize = 4096;
 /// Header length: code, identifier, length and authenticator.
@@ -20,9 +26,16 @@ const PASSWORD_MAX: usize = 128;
 pub const ACCESS_REQUEST: u8 = 1;
 pub const ACCESS_ACCEPT: u8 = 2;
 pub const ACCESS_REJECT: u8 = 3;
+pub const ACCOUNTING_REQUEST: u8 = 4;
+pub const ACCOUNTING_RESPONSE: u8 = 5;
 pub const ACCESS_CHALLENGE: u8 = 11;
 /// Packet code for health checks (RFC 5997).
 pub const STATUS_SERVER: u8 = 12;
+pub const DISCONNECT_REQUEST: u8 = 40;
+pub const DISCONNECT_NAK: u8 = 42;
+/// Packet code for a change of authorization (RFC 5176).
+pub const COA_REQUEST: u8 = 43;
+pub const COA_NAK: u8 = 45;
 
 /// The Request Authenticator: random bytes that are used to encrypt the password and to authenticate the reply.
 pub type Authenticator = [u8; 16];
@@ -79,6 +92,27 @@ impl<'a> Packet<'a> {
         self.all(attribute).next()
     }
 
+    /// Returns an attribute as one trimmed line of text, or `None` if it is missing or blank.
+    #[must_use]
+    pub fn line(&self, attribute: u8) -> Option<String> {
+        let text = utf8_or_windows_1252(self.get(attribute)?).replace(char::is_control, " ");
+        Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+    }
+
+    /// Verifies a request. Only Access-Request and Status-Server have a random authenticator. In other requests it is
+    /// a hash of the packet (RFC 2866 section 3), so they need no Message-Authenticator.
+    #[must_use]
+    pub fn request_signature(&self, secret: &[u8]) -> Signature {
+        const ZEROS: Authenticator = [0; 16];
+        if matches!(self.code, ACCESS_REQUEST | STATUS_SERVER) {
+            self.signature(&self.authenticator, secret)
+        } else if self.is_reply_to(&ZEROS, secret) && self.signature(&ZEROS, secret) != Signature::Invalid {
+            Signature::Valid
+        } else {
+            Signature::Invalid
+        }
+    }
+
     /// Verifies the Message-Authenticator. For a reply, `request` is the authenticator of the original request.
     #[must_use]
     pub fn signature(&self, request: &Authenticator, secret: &[u8]) -> Signature {
@@ -114,6 +148,11 @@ impl<'a> Packet<'a> {
         Some(plaintext)
     }
 
+    #[must_use]
+    pub fn is_password_too_long(&self) -> bool {
+        self.get(USER_PASSWORD).is_some_and(|hidden| hidden.len() > PASSWORD_MAX)
+    }
+
     const fn head(&self) -> [u8; 4] {
         let [high, low] = self.length;
         [self.code, self.identifier, high, low]
@@ -125,7 +164,7 @@ impl<'a> Packet<'a> {
 #[error("longer than RADIUS allows")]
 pub struct TooLong;
 
-/// Builds a packet. The first attribute is always a Message-Authenticator, which prevents forged replies even for
+/// Builds a packet. The first attribute is a Message-Authenticator, which prevents forged replies even for
 /// clients that do not check it.
 pub struct PacketBuilder<'a> {
     code: u8,
@@ -167,6 +206,16 @@ impl<'a> PacketBuilder<'a> {
             before.copy_from_slice(block);
         }
         self.add(USER_PASSWORD, hidden)
+    }
+
+    /// Finishes the reply to an Accounting-Request. It has no Message-Authenticator, because RFC 2866 does not define
+    /// one.
+    #[must_use]
+    pub fn finish_accounting(self) -> Vec<u8> {
+        let Self { code, identifier, request, secret, attributes } = self;
+        let [.., high, low] = (HEADER + attributes.len()).to_be_bytes();
+        let head = [code, identifier, high, low];
+        [&head[..], &md5(&[&head, &request, &attributes, secret]), &attributes].concat()
     }
 
     #[must_use]

@@ -63,6 +63,11 @@ reasons! {
     UnknownUser = "unknown_user", "User not found";
     AccountDisabled = "account_disabled", "the account is disabled in the directory";
     AccountExpired = "account_expired", "the account has expired in the directory";
+    AccountLocked = "account_locked", "the account is locked in the directory";
+    PasswordExpired = "password_expired", "the password has expired in the directory";
+    PasswordMustChange = "password_must_change", "the password must be changed in the directory";
+    OutsideLogonHours = "outside_logon_hours", "the directory does not allow the account to log in at this time";
+    WorkstationNotAllowed = "workstation_not_allowed", "the directory restricts the account to certain workstations";
     /// No `authorize` policy allows the user to log in from this client.
     ClientNotAuthorized = "client_not_authorized", "the user is not authorized to log in from this client";
     /// A `tokentype` policy forbids the token.
@@ -100,6 +105,8 @@ reasons! {
     RadiusPapRequired = "radius_pap_required", "the gateway has to send user name and password by PAP";
     /// The attributes of the `radius_reply` policy cannot be built.
     RadiusReplyInvalid = "radius_reply_invalid", "policy action radius_reply: {}";
+    /// The User-Password attribute exceeds the limit of RFC 2865.
+    RadiusPasswordTooLong = "radius_password_too_long", "the password is too long: RADIUS allows 128 bytes";
 }
 
 impl FailureReason {

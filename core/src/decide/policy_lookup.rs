@@ -11,6 +11,7 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::Administrator;
 use crate::policy::catalogue::Action;
 use crate::policy::condition::Specificity;
+use crate::policy::condition::client::RequestClient;
 use crate::policy::query::{Lookup, PolicyValue};
 use crate::policy::value::{ActionValue, ValueType, words};
 use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
@@ -84,6 +85,7 @@ pub(crate) fn subject<'a>(cx: &mut Context<'_>, target: PolicyTarget<'a>) -> Res
         user: target.user,
         realm: target.realm.map(RealmName::as_str),
         client: parse_client(cx.simulated_client.as_deref().unwrap_or(&cx.facts.caller.client))?,
+        nas: cx.nas,
         time: Some(local_time(cx)),
     })
 }
@@ -93,8 +95,15 @@ pub(crate) fn local_time(cx: &mut Context<'_>) -> WallTime {
     cx.view.configuration().zone.wall_time(cx.facts.now)
 }
 
+/// Parses the client that an administrator has entered for a simulated request.
+pub(crate) fn parse_simulated_client(text: &str) -> Result<RequestClient, Refusal> {
+    RequestClient::parse(text).ok_or_else(|| {
+        Refusal::Other(format!("the client address '{text}' is not an IP address, nas:IDENTIFIER, or both"))
+    })
+}
+
 /// Parses a client address. Returns `None` for the node's own requests, which have none.
-pub(crate) fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
+fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
     if text.is_empty() {
         return Ok(None);
     }

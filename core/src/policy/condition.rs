@@ -15,6 +15,8 @@ pub enum Specificity {
     Pattern,
     /// The value is listed explicitly.
     Exact,
+    /// The NAS-Identifier is listed. Applies only to client conditions.
+    NasIdentifier,
 }
 
 /// Strips a leading `-` or `!` and returns whether there was one. No space may follow the sign.

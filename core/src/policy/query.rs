@@ -6,12 +6,14 @@ use std::sync::Arc;
 use super::action_syntax::RawValue;
 use super::catalogue::Action;
 use super::condition::Specificity;
+use super::condition::client::RequestClient;
 use super::condition::time::never_matches_warning;
 pub use super::identity::{Directory, Identity};
 use super::scope::Scope;
 use super::set::{ColumnError, Policy, PolicySet};
 use super::value::ActionValue;
 use crate::decision::{Refusal, Stop};
+use crate::nas_identifier::NasKey;
 use crate::time_zone::WallTime;
 use crate::user::PolicyName;
 
@@ -22,7 +24,16 @@ pub struct Subject<'a> {
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
     pub client: Option<IpAddr>,
+    /// The NAS-Identifier of a RADIUS login. `None` is ignored only if `client` is `None` too.
+    pub nas: Option<NasKey>,
     pub time: Option<WallTime>,
+}
+
+impl Subject<'_> {
+    fn request_client(&self) -> Option<RequestClient> {
+        (self.client.is_some() || self.nas.is_some())
+            .then_some(RequestClient { address: self.client, nas: self.nas })
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -364,7 +375,7 @@ impl Policy {
                 class => class,
             },
         };
-        let client = match subject.client.filter(|_| lookup.all_conditions || !ignored.client) {
+        let client = match subject.request_client().filter(|_| lookup.all_conditions || !ignored.client) {
             None => None,
             Some(client) => match self
                 .client

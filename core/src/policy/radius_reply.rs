@@ -1,8 +1,11 @@
 //! The value of `radius_reply`: `Session-Timeout=3600; Class={groups:vpn-*}`.
 
+use std::net::Ipv4Addr;
+
 use super::action_syntax::RawValue;
 use super::value::{ActionValue, ValueType};
-use crate::algo::radius::dictionary::ReplyAttribute;
+use crate::algo::radius::data_type::DataType;
+use crate::algo::radius::reply_attribute::ReplyAttribute;
 use crate::user::UserEntry;
 use crate::wildcard::matches_pattern;
 
@@ -30,7 +33,17 @@ struct Placeholder {
     field: String,
     /// A lowercase wildcard pattern that filters the values.
     pattern: String,
+    /// If set, all values are joined into one attribute.
+    separator: Option<String>,
     after: String,
+}
+
+/// The values of a template for one user.
+#[derive(Debug, Default)]
+pub(crate) struct Expansion {
+    pub(crate) values: Vec<String>,
+    /// Values that were left out because the gateway would split them.
+    pub(crate) omitted: Vec<String>,
 }
 
 impl ActionValue for RadiusReply {
@@ -44,10 +57,21 @@ impl ActionValue for RadiusReply {
 impl RadiusReply {
     /// Parses the attribute list. On failure, returns a description of the expected input.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        // `;;` is an escaped semicolon.
-        let text = text.replace(";;", "\0");
+        // `;;` is an escaped semicolon. As the separator of a list, it needs no escape.
+        let text = text.replace(";;", "\0").replace("|join=;", "|join=\0");
         let pairs = text.split(';').filter(|pair| !pair.trim().is_empty());
         pairs.map(|pair| Template::parse(&pair.replace('\0', ";"))).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Returns true if nodes below format level 5 would reject or misread the list.
+    pub(super) fn needs_level_5(&self) -> bool {
+        self.0.iter().any(|Template { name, attribute, text, placeholder }| {
+            let has_new_value = match placeholder {
+                Some(placeholder) => placeholder.separator.is_some(),
+                None => attribute.data_type == DataType::Integer && text.parse::<u32>().is_err(),
+            };
+            has_new_value || !ReplyAttribute::is_level_4_name(name)
+        })
     }
 
     /// Returns the user attributes that must be fetched from the resolver.
@@ -61,10 +85,7 @@ impl Template {
     fn parse(pair: &str) -> Result<Self, String> {
         let (name, value) = pair.split_once('=').ok_or("a list such as 'Filter-Id=staff; Class={groups}'")?;
         let (name, value) = (name.trim(), value.trim());
-        let attribute = ReplyAttribute::find(name).ok_or_else(|| {
-            let known: Vec<&str> = ReplyAttribute::names().collect();
-            format!("26.VENDOR.TYPE or one of {} instead of {name}", known.join(", "))
-        })?;
+        let attribute = ReplyAttribute::find(name).ok_or_else(|| ReplyAttribute::expected_name(name))?;
         let (text, placeholder) = match value.split_once('{') {
             None => {
                 attribute.encode(value).map_err(|expected| format!("{expected} for {name}"))?;
@@ -75,32 +96,87 @@ impl Template {
                     rest.split_once('}').filter(|(inside, _)| !inside.is_empty() && !rest.contains('{'));
                 let (inside, after) =
                     closed.ok_or_else(|| format!("one placeholder in {name}, such as {{groups}}"))?;
-                let (field, pattern) = inside.split_once(':').unwrap_or((inside, "*"));
-                let (field, pattern) = (field.trim().to_owned(), pattern.trim().to_lowercase());
-                (text, Some(Placeholder { field, pattern, after: after.to_owned() }))
+                (text, Some(Placeholder::parse(inside, after, attribute)?))
             }
         };
         Ok(Self { name: name.to_owned(), attribute, text: text.to_owned(), placeholder })
     }
 
-    /// Expands the template once for each matching value of the user's attribute.
-    pub(crate) fn values(&self, user: Option<&UserEntry>) -> Vec<String> {
-        let Some(Placeholder { field, pattern, after }) = &self.placeholder else {
-            return vec![self.text.clone()];
+    /// Expands the template once for each matching value of the user's attribute, or once for the joined values.
+    pub(crate) fn expand(&self, user: Option<&UserEntry>) -> Expansion {
+        let Some(placeholder) = &self.placeholder else {
+            return Expansion { values: vec![self.text.clone()], omitted: Vec::new() };
         };
-        let values_of = |field: &str| user.and_then(|user| user.values(field));
-        let mut found: Vec<String> = match field.as_str() {
-            GROUPS => values_of(GROUPS)
-                .or(values_of(MEMBER_OF))
-                .unwrap_or_default()
-                .iter()
-                .map(|group| short_name(group))
-                .collect(),
-            _ => values_of(field).unwrap_or_default().to_vec(),
-        };
-        found.retain(|value| !value.is_empty() && matches_pattern(pattern, &value.to_lowercase()));
-        found.iter().map(|value| format!("{}{value}{after}", self.text)).collect()
+        let Some(user) = user else { return Expansion::default() };
+        let (omitted, mut found): (Vec<String>, Vec<String>) =
+            placeholder.values(user).into_iter().partition(|value| self.would_be_split(placeholder, value));
+        if let Some(separator) = &placeholder.separator
+            && !found.is_empty()
+        {
+            found = vec![found.join(separator)];
+        }
+        let values = found.iter().map(|value| {
+            let value = format!("{}{value}{}", self.text, placeholder.after);
+            let address =
+                numeric_address(&value).filter(|_| self.attribute.data_type == DataType::Ipv4Address);
+            address.map_or(value, |address| address.to_string())
+        });
+        Expansion { values: values.collect(), omitted }
     }
+
+    /// Returns true if the gateway could read part of the value as a list item. Gateways have no way to escape a
+    /// separator, so a group named `x;admins` would otherwise grant the group `admins`.
+    fn would_be_split(&self, placeholder: &Placeholder, value: &str) -> bool {
+        // ocserv splits `OU=` at semicolons, whether or not the policy joins values.
+        let implied = self.text.eq_ignore_ascii_case("OU=").then_some(";");
+        let closing_quote = placeholder.after.chars().next().filter(|next| matches!(next, '"' | '\''));
+        placeholder.separator.as_deref().into_iter().chain(implied).any(|separator| {
+            let delimiters = if separator.trim().is_empty() { separator } else { separator.trim() };
+            value.chars().any(|c| delimiters.contains(c) || c.is_control() || Some(c) == closing_quote)
+        })
+    }
+}
+
+impl Placeholder {
+    /// Parses `field[:pattern][|join=separator]`.
+    fn parse(text: &str, after: &str, attribute: ReplyAttribute) -> Result<Self, &'static str> {
+        let (selector, separator) = text.split_once("|join=").unzip();
+        if let Some(separator) = separator {
+            if !attribute.data_type.is_string() {
+                return Err("a string attribute for a joined list");
+            }
+            if separator.is_empty() || !separator.chars().all(|c| c == ' ' || c.is_ascii_punctuation()) {
+                return Err("punctuation or a space after join=");
+            }
+        }
+        let selector = selector.unwrap_or(text);
+        let (field, pattern) = selector.split_once(':').unwrap_or((selector, "*"));
+        Ok(Self {
+            field: field.trim().to_owned(),
+            pattern: pattern.trim().to_lowercase(),
+            separator: separator.map(str::to_owned),
+            after: after.to_owned(),
+        })
+    }
+
+    fn values(&self, user: &UserEntry) -> Vec<String> {
+        let mut found: Vec<String> = match self.field.as_str() {
+            GROUPS => {
+                let groups = user.values(GROUPS).or(user.values(MEMBER_OF)).unwrap_or_default();
+                groups.iter().map(|group| short_name(group)).collect()
+            }
+            field => user.values(field).unwrap_or_default().to_vec(),
+        };
+        found.retain(|value| !value.is_empty() && matches_pattern(&self.pattern, &value.to_lowercase()));
+        found
+    }
+}
+
+/// Parses an address that is stored as a number: signed in Active Directory, unsigned in SQL databases. A small number
+/// is more likely an ID than an address in 0.0.0.0/8.
+fn numeric_address(text: &str) -> Option<Ipv4Addr> {
+    let octets = text.parse().map(i32::to_be_bytes).or_else(|_| text.parse().map(u32::to_be_bytes)).ok()?;
+    (!matches!(octets, [0, ..])).then(|| octets.into())
 }
 
 /// Returns the unescaped value of a DN's first component (RFC 4514 section 2.4).
@@ -135,11 +211,17 @@ mod tests {
             ("Class={groups}", &["VPN, old", "Lučić", "vpn; Class={phone}"][..]),
             ("class = OU={groups:lu*};;; Idle-Timeout=5;", &["OU=Lučić;", "5"]),
             ("26.9.1={memberOf:*old,dc=example}", &[groups[0]]),
+            ("Class=OU={groups|join=;}; Idle-Timeout=5", &["OU=VPN, old;Lučić", "5"]),
+            ("Class=OU={groups:vpn*|join=;;};;", &["OU=VPN, old;"]),
+            ("Class=OU={groups}", &["OU=VPN, old", "OU=Lučić"]),
+            ("Filter-Id={groups|join=, }", &["Lučić, vpn; Class={phone}"]),
+            ("Filter-Id={groups|join= }", &["Lučić"]),
+            ("Class=OU={groups:none|join=;}", &[]),
             ("Class=a{phone}; Class={room}", &[]),
         ] {
             let RadiusReply(templates) = RadiusReply::parse(text).unwrap();
             let values: Vec<String> =
-                templates.iter().flat_map(|template| template.values(Some(&user))).collect();
+                templates.iter().flat_map(|template| template.expand(Some(&user)).values).collect();
             assert_eq!(values, expected, "{text}");
         }
     }
@@ -152,6 +234,14 @@ mod tests {
             ("26.0.80=1", "instead of 26.0.80"),
             ("Session-Timeout=1h", "a number"),
             ("26.9.2:ipaddr=::1", "an IPv4 address"),
+            ("80=1", "reserved for the RADIUS protocol"),
+            ("Service-Type=Boss", "Administrative-User"),
+            ("Tunnel-Type:32=VLAN", "tag up to 31"),
+            ("Tunnel-Type:1=16777216", "24 bits"),
+            ("Framed-IP-Address=3232235786", "an IPv4 address"),
+            ("Class={groups|join=}", "punctuation"),
+            ("Class={groups|join=and}", "punctuation"),
+            ("Idle-Timeout={groups|join=,}", "string attribute"),
             ("Class=", "a non-empty string"),
             ("Class={a}{b}", "one placeholder"),
             ("Class={a", "one placeholder"),

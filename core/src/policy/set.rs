@@ -12,6 +12,7 @@ use super::condition::user::{InvalidUser, UserCondition};
 use super::radius_reply::RadiusReply;
 use super::scope::Scope;
 use super::value::ActionValue as _;
+use crate::nas_identifier::NasKey;
 use crate::record::PolicyV1;
 use crate::user::PolicyName;
 
@@ -148,6 +149,20 @@ impl Policy {
     pub fn realm(&self) -> &RealmCondition {
         &self.realm
     }
+
+    fn nas_identifiers(&self) -> impl Iterator<Item = NasKey> {
+        self.client.iter().flat_map(ClientCondition::nas_identifiers)
+    }
+
+    fn radius_reply(&self) -> Option<RadiusReply> {
+        RadiusReply::read(self.items().ok()?.get(RADIUS_REPLY.name)?)
+    }
+
+    /// Returns true if the policy uses RADIUS syntax that would break logins on nodes below format level 5.
+    pub(crate) fn has_level_5_radius_syntax(&self) -> bool {
+        self.nas_identifiers().next().is_some()
+            || self.radius_reply().is_some_and(|reply| reply.needs_level_5())
+    }
 }
 
 /// Pending policy changes by name. `None` means deletion.
@@ -158,6 +173,7 @@ pub type PolicyChanges = BTreeMap<PolicyName, Option<Arc<Policy>>>;
 pub struct PolicySet {
     all: BTreeMap<PolicyName, Arc<Policy>>,
     scopes: BTreeMap<Scope, ScopeIndex>,
+    nas_identifiers: BTreeSet<NasKey>,
 }
 
 /// The active policies of a scope, each list ordered by name.
@@ -219,8 +235,9 @@ impl PolicySet {
                 active.entry(scope).or_default().push(policy.clone());
             }
         }
+        let nas_identifiers = active.values().flatten().flat_map(|policy| policy.nas_identifiers()).collect();
         let scopes = active.into_iter().map(|(scope, list)| (scope, ScopeIndex::new(list))).collect();
-        Self { all, scopes }
+        Self { all, scopes, nas_identifiers }
     }
 
     /// Returns a copy of the set with `changes` applied.
@@ -250,16 +267,18 @@ impl PolicySet {
     #[must_use]
     pub fn attributes(&self) -> Arc<[Box<str>]> {
         let active = self.all.values().filter(|policy| policy.fields.active);
-        let replies: Vec<RadiusReply> = active
-            .clone()
-            .filter_map(|policy| RadiusReply::read(policy.items().ok()?.get(RADIUS_REPLY.name)?))
-            .collect();
+        let replies: Vec<RadiusReply> = active.clone().filter_map(|policy| policy.radius_reply()).collect();
         let names: BTreeSet<&str> = active
             .filter_map(|policy| policy.user.as_ref().ok())
             .flat_map(UserCondition::attributes)
             .chain(replies.iter().flat_map(RadiusReply::fields))
             .collect();
         names.into_iter().map(Box::from).collect()
+    }
+
+    /// Returns true if an active policy lists this NAS-Identifier.
+    pub(crate) fn mentions_nas(&self, nas: NasKey) -> bool {
+        self.nas_identifiers.contains(&nas)
     }
 
     /// Returns true if the scope has an active policy. Scopes without one are unrestricted.

@@ -1,5 +1,7 @@
 //! Records for RADIUS clients and cached logins.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::secret::Sealed;
@@ -15,6 +17,21 @@ pub struct RadiusClientV1 {
     pub realm: Option<RealmName>,
     /// Whether the client's requests may lack a Message-Authenticator.
     pub allows_unsigned: bool,
+}
+
+/// A client with options. Clients without any are stored as [`RadiusClientV1`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RadiusClientV2 {
+    pub base: Arc<RadiusClientV1>,
+    pub options: RadiusOptionsV1,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RadiusOptionsV1 {
+    /// If set, the client matches only requests with this NAS-Identifier.
+    pub nas_identifier: Option<Box<str>>,
+    /// Whether the start and end of sessions are written to the audit log.
+    pub records_accounting: bool,
 }
 
 /// How a RADIUS client authenticates. Variants are stored by position, so only append new ones.

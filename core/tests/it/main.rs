@@ -25,6 +25,7 @@ mod property;
 mod property_import;
 mod property_passwords;
 mod property_types;
+mod radius_dictionary;
 mod resync;
 #[path = "../../src/test_state.rs"]
 mod state;

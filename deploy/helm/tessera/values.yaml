@@ -77,7 +77,7 @@ service:
   loadBalancerSourceRanges: []
 
 radius:
-  # -- Serve RADIUS on UDP port 1812 through a separate Service.
+  # -- Serve RADIUS on UDP ports 1812 and 1813 (accounting) through a separate Service.
   enabled: false
   # -- `LoadBalancer`, `NodePort` or `ClusterIP`.
   type: LoadBalancer

@@ -8,8 +8,10 @@ use super::wildcard_address;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RadiusSection {
-    /// The UDP listen address.
+    /// The UDP listen address for logins and accounting.
     pub listen: Option<SocketAddr>,
+    /// An additional UDP listen address for accounting. It has no default, because another server may use port 1813.
+    pub accounting_listen: Option<SocketAddr>,
     /// The TLS listen address, and the CA file for RADIUS client certificates.
     pub tls: Option<(SocketAddr, PathBuf)>,
 }
@@ -21,14 +23,24 @@ impl RadiusSection {
         if tls.is_some() && ca_file.is_none() {
             reader.reject("radius.tls_listen", "radius.client_ca_file is missing");
         }
-        Self { listen: address(reader, "radius.listen"), tls: tls.zip(ca_file) }
+        let listen = address(reader, "radius.listen");
+        let accounting_listen = address(reader, "radius.accounting_listen");
+        if accounting_listen.is_some_and(|address| address.port() != 0 && Some(address) == listen) {
+            reader.reject(
+                "radius.accounting_listen",
+                "must differ from radius.listen, which already serves accounting",
+            );
+        }
+        Self { listen, accounting_listen, tls: tls.zip(ca_file) }
     }
 
     /// Formats the listen addresses and their transports for display.
     #[must_use]
     pub fn describe_listeners(&self) -> Vec<String> {
         let udp = self.listen.map(|address| format!("{address} (UDP)"));
-        udp.into_iter().chain(self.tls.as_ref().map(|(address, _)| format!("{address} (TLS)"))).collect()
+        let accounting = self.accounting_listen.map(|address| format!("{address} (UDP, accounting)"));
+        let tls = self.tls.as_ref().map(|(address, _)| format!("{address} (TLS)"));
+        [udp, accounting, tls].into_iter().flatten().collect()
     }
 }
 

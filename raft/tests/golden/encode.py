@@ -265,6 +265,7 @@ FILES = {
         "challenge_origin": variant(22, text("123")),
         "quota": variant(23, text("ab12")),
         "signed_out": variant(24, text("ab12")),
+        "password_hint": variant(25, text("ab12")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -301,6 +302,16 @@ FILES = {
         ),
         "quota": variant(23, many([u(100), u(200)]), many([u(150)]), many([]), u(300)),
         "signed_out": variant(24, u(200), u(300)),
+        "gateway_with_options": variant(
+            26,
+            many([text("10.0.0.0/8")]),
+            variant(0, SEALED),
+            option(text("corp")),
+            flag(True),
+            option(text("vpn")),
+            flag(True),
+        ),
+        "password_hint": variant(25, option(b"abc"), many([b"def"]), option(None), option(u(200)), u(300)),
     },
     "entry_point": {
         name: variant(n) for n, name in enumerate(["validate", "radius", "portal", "userservice", "admin", "plugin"])

@@ -282,6 +282,7 @@ fn keys_match_golden_bytes() {
             ("challenge_origin", Key::ChallengeOrigin("123".into())),
             ("quota", Key::Quota("ab12".into())),
             ("signed_out", Key::SignedOut("ab12".into())),
+            ("password_hint", Key::PasswordHint("ab12".into())),
         ],
     );
     check_enum(
@@ -360,6 +361,8 @@ fn records_match_golden_bytes() {
             ("challenge_origin", level_5::challenge_origin()),
             ("quota", level_5::quota()),
             ("signed_out", level_5::signed_out()),
+            ("gateway_with_options", level_5::radius_client_with_options()),
+            ("password_hint", level_5::password_hint()),
         ],
     );
     check_enum(

@@ -5,13 +5,13 @@ use crate::language::Language;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DropReason {
     UnknownClient,
-    /// The Message-Authenticator is wrong.
+    /// The Message-Authenticator or the authenticator of an Accounting-Request is wrong.
     WrongSecret,
     /// The Message-Authenticator is missing.
     Unsigned,
     /// Not a valid RADIUS packet.
     Malformed,
-    /// Neither a login nor a health check.
+    /// The port does not serve this type of request.
     UnsupportedCode,
     /// The TLS handshake failed.
     Handshake,
@@ -21,10 +21,12 @@ pub enum DropReason {
     Duplicate,
     /// The stored shared secret cannot be decrypted.
     UnreadableSecret,
+    /// All clients at this address require another NAS-Identifier.
+    UnknownNasIdentifier,
 }
 
 impl DropReason {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::UnknownClient,
         Self::WrongSecret,
         Self::Unsigned,
@@ -34,6 +36,7 @@ impl DropReason {
         Self::Busy,
         Self::Duplicate,
         Self::UnreadableSecret,
+        Self::UnknownNasIdentifier,
     ];
 
     /// Returns the metric label.
@@ -49,6 +52,7 @@ impl DropReason {
             Self::Busy => "busy",
             Self::Duplicate => "duplicate",
             Self::UnreadableSecret => "unreadable_secret",
+            Self::UnknownNasIdentifier => "unknown_nas_identifier",
         }
     }
 
@@ -60,14 +64,18 @@ impl DropReason {
                 "no RADIUS client matches this address or certificate",
                 "kein RADIUS-Client hat diese Adresse oder dieses Zertifikat",
             ),
+            Self::UnknownNasIdentifier => (
+                "no RADIUS client at this address matches the NAS-Identifier",
+                "kein RADIUS-Client mit dieser Adresse passt zum NAS-Identifier",
+            ),
             Self::WrongSecret => {
                 ("the shared secret does not match", "das Shared Secret stimmt nicht überein")
             }
             Self::Unsigned => ("the Message-Authenticator is missing", "der Message-Authenticator fehlt"),
             Self::Malformed => ("the packet is malformed", "das Paket ist fehlerhaft"),
             Self::UnsupportedCode => (
-                "not a login request; accounting is not supported",
-                "keine Anmeldeanfrage; Accounting wird nicht unterstützt",
+                "this port does not serve this type of request",
+                "dieser Port bedient diese Art von Anfrage nicht",
             ),
             Self::Handshake => (
                 "the TLS handshake failed; check the certificates on both sides",

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
+use tessera_core::text_encoding::utf8_or_windows_1252;
 use tessera_core::user_input::is_garbled;
 use zeroize::Zeroizing;
 
@@ -235,26 +236,8 @@ fn form_decode(text: &[u8]) -> Zeroizing<Vec<u8>> {
 fn utf8_or_latin1(bytes: &[u8]) -> (String, bool) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (text.to_owned(), true),
-        Err(_) => (latin1(bytes), false),
+        Err(_) => (utf8_or_windows_1252(bytes), false),
     }
-}
-
-/// Windows-1252 characters 0x80 to 0x9f. In practice, "Latin-1" means Windows-1252 (WHATWG Encoding Standard).
-const WINDOWS_1252: [char; 32] = [
-    '\u{20ac}', '\u{81}', '\u{201a}', '\u{192}', '\u{201e}', '\u{2026}', '\u{2020}', '\u{2021}', '\u{2c6}',
-    '\u{2030}', '\u{160}', '\u{2039}', '\u{152}', '\u{8d}', '\u{17d}', '\u{8f}', '\u{90}', '\u{2018}',
-    '\u{2019}', '\u{201c}', '\u{201d}', '\u{2022}', '\u{2013}', '\u{2014}', '\u{2dc}', '\u{2122}', '\u{161}',
-    '\u{203a}', '\u{153}', '\u{9d}', '\u{17e}', '\u{178}',
-];
-
-fn latin1(bytes: &[u8]) -> String {
-    // Reserve the worst case of three UTF-8 bytes per input byte. Reallocating would leave copies of secrets in memory.
-    let mut text = String::with_capacity(bytes.len().saturating_mul(3));
-    text.extend(bytes.iter().map(|byte| {
-        let index = byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.get(usize::from(index)));
-        index.copied().unwrap_or(char::from(*byte))
-    }));
-    text
 }
 
 /// Converts a JSON value to a string the way LinOTP does.

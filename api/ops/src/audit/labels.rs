@@ -89,6 +89,7 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("system/setresolver", "Resolver saved", "Resolver gespeichert"),
     ("system/delresolver", "Resolver deleted", "Resolver gelöscht"),
     ("system/getresolver*", "Resolvers viewed", "Resolver angesehen"),
+    ("system/changerealmaliases", "Realm aliases changed", "Realm-Aliasse geändert"),
     ("system/setrealm", "Realm saved", "Realm gespeichert"),
     ("system/delrealm", "Realm deleted", "Realm gelöscht"),
     ("system/setdefaultrealm", "Default realm set", "Standard-Realm gewählt"),
@@ -109,6 +110,7 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("system/checkpolicy", "Policies tested", "Richtlinien getestet"),
     ("system/explainpolicy", "Policies tested", "Richtlinien getestet"),
     // RADIUS clients and message providers.
+    ("radius/accounting", "RADIUS accounting", "RADIUS-Accounting"),
     ("system/setradiusclient", "RADIUS client saved", "RADIUS-Client gespeichert"),
     ("system/delradiusclient", "RADIUS client removed", "RADIUS-Client entfernt"),
     ("system/getradiusclients", "RADIUS clients viewed", "RADIUS-Clients angesehen"),
@@ -208,6 +210,13 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::UnknownUser => ("Unknown user", "Unbekannter Benutzer"),
         R::AccountDisabled => ("Account is disabled", "Konto ist deaktiviert"),
         R::AccountExpired => ("Account has expired", "Konto ist abgelaufen"),
+        R::AccountLocked => ("Account is locked", "Konto ist gesperrt"),
+        R::PasswordExpired => ("Password has expired", "Passwort ist abgelaufen"),
+        R::PasswordMustChange => ("Password must be changed", "Passwort muss geändert werden"),
+        R::OutsideLogonHours => ("Outside the logon hours", "Außerhalb der Anmeldezeiten"),
+        R::WorkstationNotAllowed => {
+            ("Account is restricted to certain computers", "Konto ist auf bestimmte Computer beschränkt")
+        }
         R::ClientNotAuthorized => ("Not allowed from this address", "Von dieser Adresse nicht erlaubt"),
         R::TokenTypeNotAuthorized => ("Token type is not allowed", "Token-Typ ist nicht erlaubt"),
         R::SerialNotAuthorized => ("Token is not allowed", "Token ist nicht erlaubt"),
@@ -231,6 +240,7 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::RefillTokenUnknown => ("Unknown offline refill token", "Unbekanntes Offline-Refill-Token"),
         R::OfflineNotAllowed => ("Offline use is not allowed", "Offline-Nutzung ist nicht erlaubt"),
         R::RadiusPapRequired => ("RADIUS client must use PAP", "RADIUS-Client muss PAP verwenden"),
+        R::RadiusPasswordTooLong => ("Password too long for RADIUS", "Passwort zu lang für RADIUS"),
         R::RadiusReplyInvalid => ("Invalid RADIUS reply attributes", "Ungültige RADIUS-Antwortattribute"),
     };
     language.say(english, german)

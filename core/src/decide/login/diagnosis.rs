@@ -6,11 +6,15 @@ use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::forward_server::is_forwarded;
 use super::token_ownership::Enrollment;
 use super::tokenless_user::tokenless_rules;
+use super::unknown_user;
 use super::verdict::UsedToken;
+use crate::account::AccountRestriction;
 use crate::context::{Context, Request};
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
-use crate::decide::policy_lookup::parse_client;
+use crate::decide::pin::otp_pin_mode;
+use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::rights::{granted_realms, require, user_access_denied};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
@@ -19,6 +23,8 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin;
+use crate::policy::catalogue::authentication::PASSTHRU;
+use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::time::UnixMillis;
 use crate::token::forward;
@@ -65,6 +71,10 @@ pub enum DiagnosisReason {
     ResolverUnavailable,
     AccountDisabled,
     AccountExpired,
+    /// This and the following reasons apply only if logins need the directory password.
+    AccountLocked,
+    PasswordExpired,
+    PasswordMustChange,
 }
 
 macro_rules! reason_names {
@@ -103,6 +113,9 @@ reason_names! {
     ResolverUnavailable = "silent_store",
     AccountDisabled = "account_disabled",
     AccountExpired = "account_expired",
+    AccountLocked = "account_locked",
+    PasswordExpired = "password_expired",
+    PasswordMustChange = "password_must_change",
 }
 
 impl From<UnusableReason> for DiagnosisReason {
@@ -146,6 +159,8 @@ pub struct Diagnosis {
     /// The realm the user logs in to, if there is one.
     pub realm: Option<RealmName>,
     pub reason: DiagnosisReason,
+    /// Why Active Directory rejects the user's password, even if logins do not need it.
+    pub password_problem: Option<DiagnosisReason>,
     /// The settings and policy actions that let this user log in despite being unknown or having no token.
     pub rules: Vec<&'static str>,
     /// The user's tokens for this realm, ordered by serial.
@@ -159,11 +174,12 @@ impl Request for Diagnose {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Diagnosis, Stop> {
         let address = self.client.as_deref().unwrap_or_default().trim();
-        parse_client(address)?;
+        let client = parse_simulated_client(address)?;
         // Any permission on a realm's tokens implies permission to list them.
         let granted = granted_realms(cx, &[])?;
         let can_view_audit = can_view_audit_log(cx)?;
-        cx.simulated_client = Some(address.to_owned());
+        cx.simulated_client = Some(client.address.map(|address| address.to_string()).unwrap_or_default());
+        cx.nas = client.nas;
         let login_user = LoginUser::find(cx, &self.user)?;
         if login_user.resolution == UserResolution::NoUser {
             return Err(Refusal::MissingParameter("user").into());
@@ -200,8 +216,10 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
     };
     let mut rules = Vec::new();
     let mut tokens = Vec::new();
+    let mut password_problem = None;
     let reason = match &login_user.resolution {
         UserResolution::Known(user) => {
+            password_problem = find_password_problem(user);
             tokens = diagnose_tokens(cx, login_user, user)?;
             let best_reason = tokens.iter().map(|token| token.reason).min();
             if let Some(block_reason) = BlockReason::check_user(cx, user)? {
@@ -211,13 +229,18 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
             } else if is_forwarded(cx, user)? {
                 DiagnosisReason::Forwarded
             } else if let Some(best_reason) = best_reason {
-                best_reason
+                match password_problem {
+                    Some(problem) if uses_password_as_pin(cx, user)? => problem,
+                    Some(_) | None => best_reason,
+                }
             } else if cx.resolver_unavailable {
                 DiagnosisReason::ResolverUnavailable
             } else {
                 let owned = Enrollment::of(cx, user)?.any;
                 rules = tokenless_rules(cx, user, owned)?;
-                DiagnosisReason::NoToken
+                password_problem
+                    .filter(|_| rules.contains(&PASSTHRU.name))
+                    .unwrap_or(DiagnosisReason::NoToken)
             }
         }
         UserResolution::Ambiguous(_) => DiagnosisReason::AmbiguousUser,
@@ -225,13 +248,38 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
             DiagnosisReason::ResolverUnavailable
         }
         UserResolution::Unknown(_) | UserResolution::NoUser => {
-            if cx.view.configuration().settings.passes_unknown_users() && may_log_in(cx, login_user)? {
+            if let UserResolution::Unknown(user) = &login_user.resolution
+                && unknown_user::is_accepted(cx, user)?
+                && may_log_in(cx, login_user)?
+            {
                 rules.push("PassOnUserNotFound");
             }
             DiagnosisReason::UnknownUser
         }
     };
-    Ok(Diagnosis { login, realm, reason, rules, tokens, can_view_audit_log: false })
+    Ok(Diagnosis { login, realm, reason, password_problem, rules, tokens, can_view_audit_log: false })
+}
+
+fn find_password_problem(user: &KnownUser) -> Option<DiagnosisReason> {
+    match user.entry.account.restriction? {
+        AccountRestriction::Locked => Some(DiagnosisReason::AccountLocked),
+        AccountRestriction::PasswordExpired => Some(DiagnosisReason::PasswordExpired),
+        AccountRestriction::PasswordMustChange => Some(DiagnosisReason::PasswordMustChange),
+        AccountRestriction::Disabled
+        | AccountRestriction::Expired
+        | AccountRestriction::LogonHours
+        | AccountRestriction::Workstation => None,
+    }
+}
+
+fn uses_password_as_pin(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let auth = AuthContext::direct(cx, EntryPoint::Validate, Some(user));
+    match otp_pin_mode(cx, auth, &[]) {
+        Ok(mode) => Ok(mode == OtpPinMode::Password),
+        // Without a client address, policies for different clients can conflict.
+        Err(Stop::Refuse(_)) => Ok(false),
+        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
+    }
 }
 
 fn diagnose_tokens(

@@ -1,20 +1,20 @@
 //! RADIUS logins and their responses.
 
 use super::authorize::LoginUser;
-use super::check_request::Check;
+use super::chap;
+use super::check_request::{Check, CredentialForm};
 use super::idempotency::with_idempotency;
+use super::radius_attributes::attributes;
 use super::verdict::{LoginDetail, Verdict};
-use crate::algo::radius::PACKET_MAX;
-use crate::algo::radius::dictionary::ReplyAttribute;
+use crate::algo::chap::{ChapResponse, MsChapSession};
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{CallingStation, LoginSource};
 use crate::decide::challenge::ChallengedToken;
 use crate::decide::directory::user::{UserParams, queue_key};
-use crate::decide::policy_lookup::all_values;
 use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::authorization::RADIUS_REPLY;
+use crate::nas_identifier::NasKey;
 use crate::radius_client::RadiusClientEntry;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
@@ -22,8 +22,6 @@ use crate::token::parse_push_prompt;
 use crate::user::TransactionId;
 
 pub const ACTION: &str = "validate/radius";
-/// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for proxies.
-const ATTRIBUTE_BYTES_MAX: usize = PACKET_MAX - 512;
 /// Maximum prompt length in bytes.
 const PROMPT_MAX: usize = 1000;
 
@@ -35,10 +33,14 @@ pub struct RadiusLogin {
     pub user: String,
     /// The User-Password attribute, which is absent with CHAP and EAP.
     pub password: Option<SecretText>,
+    pub chap: Option<Box<ChapResponse>>,
+    /// Whether the User-Password was ignored because it is longer than RADIUS allows.
+    pub is_password_too_long: bool,
     /// The State attribute, which identifies the challenge being answered.
     pub state: Option<String>,
     /// The Calling-Station-Id attribute.
     pub station: Option<String>,
+    pub nas_identifier: Option<String>,
     /// Deduplication key, which is the same for all retransmissions of a request.
     pub idempotency_key: Option<String>,
 }
@@ -63,6 +65,7 @@ impl Request for RadiusLogin {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        cx.nas = self.nas_identifier.as_deref().map(NasKey::of);
         let realm = find_radius_client(&cx.view.configuration(), &self.radius_client)?
             .record
             .realm
@@ -71,23 +74,39 @@ impl Request for RadiusLogin {
         let check = Check {
             user: UserParams { realm, ..UserParams::login(&self.user) },
             pass: self.password.clone(),
+            form: self.chap.clone().map_or(CredentialForm::Plain, CredentialForm::Chap),
             transaction_id: self.state.clone(),
             idempotency_key: self.idempotency_key.clone(),
             source: LoginSource {
                 entry: EntryPoint::Radius,
-                radius_client: Some(self.radius_client.clone()),
+                radius_client: Some(self.gateway(cx)),
                 station: self.station.as_deref().and_then(CallingStation::new),
                 is_text_only: true,
             },
             ..Check::default()
         };
         check.audit_source(cx);
+        if let Some(identifier) = &self.nas_identifier {
+            cx.note(&format!("NAS-Identifier {identifier}"));
+        }
         let verdict = with_idempotency(cx, &check, "radius", |cx| self.log_in(cx, &check))?;
+        let verdict = chap::restore_session(cx, &check, verdict)?;
         check.with_push_wait(cx, verdict)
     }
 }
 
 impl RadiusLogin {
+    /// Returns the name that challenges and cached logins are bound to. A NAS-Identifier with its own policies counts
+    /// as a separate gateway, so that a login cannot start under one set of rules and finish under another.
+    fn gateway(&self, cx: &mut Context<'_>) -> String {
+        match self.nas_identifier.as_ref().zip(cx.nas) {
+            Some((identifier, nas)) if cx.view.configuration().policies.mentions_nas(nas) => {
+                format!("{}/{}", self.radius_client, identifier.to_lowercase())
+            }
+            _ => self.radius_client.clone(),
+        }
+    }
+
     /// Returns the follow-up request that collects the push result once the wait is over.
     #[must_use]
     pub fn into_push_follow_up(self, challenge: &TransactionId) -> Self {
@@ -102,9 +121,13 @@ impl RadiusLogin {
 
     fn log_in(&self, cx: &mut Context<'_>, check: &Check) -> Result<Verdict, Stop> {
         // Reject these early, because some settings would accept a request without a user or password.
-        if self.user.is_empty() || self.password.is_none() {
+        if self.user.is_empty() || (self.password.is_none() && self.chap.is_none()) {
             LoginUser::find(cx, &check.user)?;
-            cx.note_failure(FailureReason::RadiusPapRequired);
+            cx.note_failure(if self.is_password_too_long {
+                FailureReason::RadiusPasswordTooLong
+            } else {
+                FailureReason::RadiusPapRequired
+            });
             return Ok(Verdict::default());
         }
         let (mut verdict, login_user) = check.restrict_to_push(cx).check_and_authorize(cx)?;
@@ -124,46 +147,12 @@ impl RadiusLogin {
     }
 }
 
-/// Returns the attributes that policies add to an Access-Accept, or the reason they cannot be sent.
-fn attributes(
-    cx: &mut Context<'_>,
-    login_user: &LoginUser,
-) -> Result<Result<Vec<(String, String)>, String>, Stop> {
-    let mut all: Vec<(ReplyAttribute, String, String)> = Vec::new();
-    let mut bytes = 0;
-    for template in
-        all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?.into_iter().flat_map(|reply| reply.0)
-    {
-        let attribute = template.attribute;
-        for value in template.values(login_user.known().map(|user| &*user.entry)) {
-            if all
-                .iter()
-                .any(|(sent, _, text)| *sent == attribute && (!attribute.is_repeatable() || *text == value))
-            {
-                continue;
-            }
-            match attribute.encode(&value) {
-                Ok((_, encoded)) => bytes += 2 + encoded.len(),
-                Err(expected) => {
-                    return Ok(Err(format!("invalid value for {}: expected {expected}", template.name)));
-                }
-            }
-            if bytes > ATTRIBUTE_BYTES_MAX {
-                return Ok(Err(
-                    "too large for one packet; filter groups with a pattern such as {groups:vpn-*}"
-                        .to_owned(),
-                ));
-            }
-            all.push((attribute, template.name.clone(), value));
-        }
-    }
-    Ok(Ok(all.into_iter().map(|(_, name, value)| (name, value)).collect()))
-}
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RadiusAnswer {
     /// Access-Accept, with attribute names and values.
     Accept(Vec<(String, String)>),
+    /// Access-Accept for an MS-CHAPv2 request.
+    AcceptMsChap(Vec<(String, String)>, Box<MsChapSession>),
     Reject,
     Challenge {
         state: String,
@@ -175,7 +164,10 @@ pub enum RadiusAnswer {
 impl From<Verdict> for RadiusAnswer {
     fn from(verdict: Verdict) -> Self {
         if verdict.accepted {
-            return Self::Accept(verdict.attributes);
+            return match verdict.ms_chap {
+                Some(session) => Self::AcceptMsChap(verdict.attributes, session),
+                None => Self::Accept(verdict.attributes),
+            };
         }
         let challenge = match (&verdict.challenge, &verdict.detail) {
             (Some(issued), _) => {

@@ -15,7 +15,7 @@ mod write_access;
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::context::{Context, Request, seals_urls};
+use crate::context::{Context, RADIUS_OPTIONS_LEVEL, Request, format_level, seals_urls};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -144,6 +144,11 @@ impl Writer {
         if let Ok(items) = policy.items() {
             check_actions(&policy.fields.scope, items, strict)
                 .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
+        }
+        if policy.has_level_5_radius_syntax() && format_level(cx) < RADIUS_OPTIONS_LEVEL {
+            return Err(
+                invalid("this RADIUS syntax can be used once all nodes run this version".to_owned()).into()
+            );
         }
         let action = seal(cx, &policy.record.action)?;
         cx.note(&format!("name: {name}, scope: {}, action: {action}", policy.fields.scope));

@@ -5,16 +5,17 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
-use crate::context::{Context, RADIUS_CLIENTS_LEVEL, Request, format_level};
+use crate::context::{Context, RADIUS_CLIENTS_LEVEL, RADIUS_OPTIONS_LEVEL, Request, format_level};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::Verdict;
 use crate::decision::{Refusal, Stop};
+use crate::nas_identifier::{NasKey, is_valid_nas_identifier};
 use crate::policy::catalogue::access::SystemRight;
 use crate::radius_client::RadiusClientEntry;
 use crate::random_text;
-use crate::record::{Key, RadiusClientV1, RadiusCredential, Record};
+use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1};
 use crate::secret::{Purpose, SecretText};
-use crate::user::{RadiusClientName, RealmName, TransactionId};
+use crate::user::{RadiusClientName, TransactionId};
 
 /// Maximum number of RADIUS clients. This bounds the cost of matching each packet against every client's networks.
 const CLIENTS_MAX: usize = 1000;
@@ -42,6 +43,9 @@ pub struct SetRadiusClient {
     pub realm: Option<String>,
     /// Whether the client's requests may lack a Message-Authenticator.
     pub allows_unsigned: Option<bool>,
+    /// The NAS-Identifier that the client's requests must have, or empty for any.
+    pub nas_identifier: Option<String>,
+    pub records_accounting: Option<bool>,
 }
 
 fn is_valid_name(text: &str, max_len: usize) -> bool {
@@ -62,7 +66,7 @@ impl Request for SetRadiusClient {
             (text, _) => parse_networks(text.as_deref().unwrap_or_default())?,
         };
         let configuration = cx.view.configuration();
-        let realm = match self.realm.as_deref().map(RealmName::normalized) {
+        let realm = match self.realm.as_deref().map(|name| configuration.canonical_realm(name)) {
             None => existing.as_ref().and_then(|existing| existing.realm.clone()),
             Some(realm) if realm.as_str().is_empty() => None,
             Some(realm) if configuration.realms.contains_key(&realm) => Some(realm),
@@ -71,23 +75,35 @@ impl Request for SetRadiusClient {
         let (credential, generated) = self.credential(cx, &name, existing.as_deref())?;
         let allows_unsigned =
             self.allows_unsigned.unwrap_or(existing.is_some_and(|existing| existing.allows_unsigned));
+        let options = self.options(cx, &name)?;
         let new = RadiusClientEntry::new(
             name,
             Arc::new(RadiusClientV1 { networks, credential, realm, allows_unsigned }),
+            options,
         );
         let is_duplicate = |other: &&RadiusClientEntry| {
             other.name != new.name
                 && other.certificate() == new.certificate()
+                && other.nas == new.nas
                 && other.networks.iter().any(|network| new.networks.contains(network))
         };
         if let Some(duplicate) = configuration.radius_clients.iter().find(is_duplicate) {
-            let problem = format!("already used by RADIUS client {}", duplicate.name);
+            let problem = format!(
+                "already used by RADIUS client {}; clients at one address need different NAS-Identifiers",
+                duplicate.name
+            );
             return Err(Refusal::invalid("address", problem).into());
         }
         cx.audit.success = true;
         let suffix = if allows_unsigned { ", without Message-Authenticator" } else { "" };
         cx.note(&format!("{} at {}{suffix}", new.name, new.addresses().join(" ")));
-        cx.view.put(Key::RadiusClient(new.name), Record::RadiusClient(new.record));
+        if let Some(identifier) = &new.options.nas_identifier {
+            cx.note(&format!("NAS-Identifier {identifier}"));
+        }
+        if new.options.records_accounting {
+            cx.note("accounting is recorded");
+        }
+        cx.view.put(Key::RadiusClient(new.name.clone()), new.into_record());
         Ok(generated)
     }
 }
@@ -120,6 +136,33 @@ impl SetRadiusClient {
                 "at most {CLIENTS_MAX} RADIUS clients are allowed; one client can cover a whole network"
             ))),
         }
+    }
+
+    /// Returns the stored options with the requested changes.
+    fn options(&self, cx: &mut Context<'_>, name: &RadiusClientName) -> Result<RadiusOptionsV1, Refusal> {
+        let configuration = cx.view.configuration();
+        let stored = find_radius_client(&configuration, name.as_str())
+            .map(|client| client.options.clone())
+            .unwrap_or_default();
+        let nas_identifier = match self.nas_identifier.as_deref().map(str::trim) {
+            None => stored.nas_identifier,
+            Some("") => None,
+            Some(identifier) if is_valid_nas_identifier(identifier) => Some(identifier.into()),
+            Some(_) => {
+                return Err(Refusal::invalid(
+                    "nas_identifier",
+                    "must be one line of at most 253 bytes, without '*'",
+                ));
+            }
+        };
+        let records_accounting = self.records_accounting.unwrap_or(stored.records_accounting);
+        let options = RadiusOptionsV1 { nas_identifier, records_accounting };
+        if options != RadiusOptionsV1::default() && format_level(cx) < RADIUS_OPTIONS_LEVEL {
+            let problem =
+                "NAS-Identifiers and recorded accounting can be used once all nodes run this version";
+            return Err(Refusal::Other(problem.to_owned()));
+        }
+        Ok(options)
     }
 
     /// Returns the credential to store, and the secret if it was generated.
@@ -205,6 +248,7 @@ impl Request for RemoveRadiusClient {
 }
 
 /// Tests a RADIUS client by running a real login as if it came from the client's first configured address.
+/// The NAS-Identifier defaults to the client's.
 #[derive(Clone, Debug)]
 pub struct TestRadiusClient(pub RadiusLogin);
 
@@ -219,9 +263,17 @@ impl Request for TestRadiusClient {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let configuration = cx.view.configuration();
-        let first = find_radius_client(&configuration, &self.0.radius_client)?.networks.first();
-        cx.simulated_client = first.map(|network| network.addr().to_string());
-        let verdict = Verdict { wait: None, ..self.0.decide(cx)? };
+        let client = find_radius_client(&configuration, &self.0.radius_client)?;
+        let configured = client.options.nas_identifier.as_deref();
+        let identifier = self.0.nas_identifier.as_deref().or(configured);
+        if !client.accepts_nas(identifier.map(NasKey::of)) {
+            return Err(
+                Refusal::invalid("nas_identifier", "does not match the client's NAS-Identifier").into()
+            );
+        }
+        cx.simulated_client = client.networks.first().map(|network| network.addr().to_string());
+        let login = RadiusLogin { nas_identifier: identifier.map(str::to_owned), ..self.0.clone() };
+        let verdict = Verdict { wait: None, ..login.decide(cx)? };
         Ok((verdict, cx.audit.action_detail.to_string()))
     }
 }

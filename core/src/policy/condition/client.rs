@@ -5,17 +5,68 @@ use std::net::{IpAddr, Ipv4Addr};
 use ipnet::IpNet;
 
 use super::{Specificity, entries, split_negation};
+use crate::nas_identifier::{NasKey, is_valid_nas_identifier};
+
+const NAS_PREFIX: &str = "nas:";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientCondition {
     matches_all: bool,
     excludes_all: bool,
-    networks: Vec<(bool, IpNet)>,
+    entries: Vec<Entry>,
+}
+
+/// A network, a NAS-Identifier, or both.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Entry {
+    is_negated: bool,
+    network: Option<IpNet>,
+    nas: Option<NasKey>,
+}
+
+/// The client of a request. If neither field is known, the client column is ignored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RequestClient {
+    pub address: Option<IpAddr>,
+    pub nas: Option<NasKey>,
+}
+
+impl RequestClient {
+    /// Parses the client of a simulated request, such as `192.0.2.10 nas:vpn`. Both parts are optional.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (address, nas) = split_nas(text.trim())?;
+        let address =
+            if address.is_empty() { None } else { Some(address.parse::<IpAddr>().ok()?.to_canonical()) };
+        Some(Self { address, nas })
+    }
+}
+
+/// Splits off a trailing `nas:IDENTIFIER`. Returns `None` if the identifier is invalid.
+fn split_nas(text: &str) -> Option<(&str, Option<NasKey>)> {
+    let Some((address, identifier)) = text.split_once(NAS_PREFIX) else { return Some((text, None)) };
+    is_valid_nas_identifier(identifier).then(|| (address.trim_end(), Some(NasKey::of(identifier))))
+}
+
+impl Entry {
+    fn parse(is_negated: bool, text: &str) -> Option<Self> {
+        let (address, nas) = split_nas(text)?;
+        let network = if address.is_empty() && nas.is_some() { None } else { Some(network(address)?) };
+        Some(Self { is_negated, network, nas })
+    }
+
+    /// A simulated request without an address is in every network that is not excluded.
+    fn matches(&self, client: RequestClient) -> bool {
+        let contains_client =
+            |network: IpNet| client.address.map_or(!self.is_negated, |address| network.contains(&address));
+        self.network.is_none_or(contains_client) && self.nas.is_none_or(|nas| client.nas == Some(nas))
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "'{0}' is neither an address such as 10.1.2.3 nor a network such as 10.0.0.0/8, 10.0.0.0/255.0.0.0 or 2001:db8::/32"
+    "'{0}' is neither an address such as 10.1.2.3 nor a network such as 10.0.0.0/8, 10.0.0.0/255.0.0.0 or 2001:db8::/32, \
+     nor a NAS-Identifier such as nas:vpn"
 )]
 pub struct InvalidClient(Box<str>);
 
@@ -43,17 +94,21 @@ impl ClientCondition {
                 (false, "*") => condition.matches_all = true,
                 (true, "*") => condition.excludes_all = true,
                 (_, text) => {
-                    let network = network(text).ok_or_else(|| InvalidClient(entry.into()))?;
-                    condition.networks.push((negated, network));
+                    let parsed = Entry::parse(negated, text).ok_or_else(|| InvalidClient(entry.into()))?;
+                    condition.entries.push(parsed);
                 }
             }
         }
         Ok(condition)
     }
 
-    /// Matches a client address. A `*` takes priority over exclusions, and all networks are equally specific.
+    pub(crate) fn nas_identifiers(&self) -> impl Iterator<Item = NasKey> {
+        self.entries.iter().filter_map(|entry| entry.nas)
+    }
+
+    /// Matches a client. A `*` takes priority over exclusions, and all networks are equally specific.
     #[must_use]
-    pub fn specificity(&self, client: IpAddr) -> Option<Specificity> {
+    pub fn specificity(&self, client: RequestClient) -> Option<Specificity> {
         if self.matches_all {
             return Some(Specificity::Wildcard);
         }
@@ -61,14 +116,15 @@ impl ClientCondition {
             return None;
         }
         let mut class = None;
-        for (negated, network) in &self.networks {
-            if !network.contains(&client) {
-                continue;
-            }
-            if *negated {
+        for entry in self.entries.iter().filter(|entry| entry.matches(client)) {
+            if entry.is_negated {
                 return None;
             }
-            class = Some(Specificity::Exact);
+            class = class.max(Some(if entry.nas.is_some() {
+                Specificity::NasIdentifier
+            } else {
+                Specificity::Exact
+            }));
         }
         class
     }
@@ -81,7 +137,11 @@ mod tests {
     #[track_caller]
     fn check(text: &str, client: &str, expected: Option<Specificity>) {
         let condition = ClientCondition::parse(text).unwrap();
-        assert_eq!(condition.specificity(client.parse().unwrap()), expected, "{text} on {client}");
+        assert_eq!(
+            condition.specificity(RequestClient::parse(client).unwrap()),
+            expected,
+            "{text} on {client}"
+        );
     }
 
     #[test]
@@ -112,9 +172,27 @@ mod tests {
     }
 
     #[test]
+    fn nas_identifiers_match_alone_or_with_a_network() {
+        let by_nas = Some(Specificity::NasIdentifier);
+        check("nas:SSL VPN", "10.1.2.3 nas:ssl vpn", by_nas);
+        check("nas:vpn", "10.1.2.3 nas:vpn2", None);
+        check("nas:vpn", "10.1.2.3", None);
+        check("nas:vpn, 10.0.0.0/8", "10.1.2.3 nas:vpn", by_nas);
+        check("2001:db8::/32 nas:vpn", "2001:db8::1 nas:vpn", by_nas);
+        check("10.0.0.0/8 nas:vpn", "192.0.2.1 nas:vpn", None);
+        check("10.0.0.0/8 nas:vpn, -10.1.2.3", "nas:vpn", by_nas);
+        check("10.0.0.0/8, -nas:admin", "10.1.2.3 nas:admin", None);
+        check("10.0.0.0/8, -nas:admin", "10.1.2.3", Some(Specificity::Exact));
+    }
+
+    #[test]
     fn rejects_invalid_networks() {
         for text in [
             "10.1",
+            "-",
+            "nas:",
+            "nas:vpn-*",
+            "10.1 nas:vpn",
             "10.*",
             "10.1.2.1-10.1.2.9",
             "vpn.example.org",

@@ -7,6 +7,7 @@ use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::login::radius::{RadiusAnswer, RadiusLogin};
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::record::{Key, Pin, Record};
+use tessera_core::state::StateRead as _;
 
 use super::cases;
 use super::site::{O, P, Site, answer, p, pin_and_otp, request};
@@ -31,6 +32,10 @@ fn login(user: &str, password: &str) -> RadiusLogin {
 
 const fn reply(action: &str) -> P<'_> {
     p(action).scope("authorization")
+}
+
+fn login_at(nas_identifier: &str, password: &str) -> RadiusLogin {
+    RadiusLogin { nas_identifier: some(nas_identifier), ..login("hans", password) }
 }
 
 impl Site {
@@ -62,6 +67,88 @@ cases! {
         assert_eq!(*stored.secret(&site.state.keyring).unwrap(), secret.expose().as_bytes());
         assert!(Record::RadiusClient(stored.record).has_sealed(&Key::RadiusClient(stored.name)));
         assert_eq!(site.radius(&login("hans@r1", &pin_and_otp(0))), RadiusAnswer::Reject, "the client is bound to realm r2");
+    }
+
+    clients_at_one_address_need_different_nas_identifiers(site) {
+        let named = |name: &str, identifier| SetRadiusClient { name: name.to_owned(), nas_identifier: some(identifier), ..vpn() };
+        site.with_vpn().state.run(&named("admin", "Console")).unwrap();
+        for request in [named("third", "console "), named("admin", ""), named("third", "a*"), named("third", "a\nb")] {
+            assert!(site.state.run(&request).is_err(), "{request:?}");
+        }
+        site.state.run(&SetRadiusClient { name: "admin".to_owned(), records_accounting: Some(true), ..vpn() }).unwrap();
+        let key = Key::RadiusClient("admin".into());
+        let record = site.state.record(&key).unwrap().record;
+        let resealed = record.reseal(&key, &mut |_, _, sealed| Ok::<_, ()>(Some(sealed.clone())));
+        assert_eq!(resealed, Ok(Some(record)), "a key rotation keeps the options");
+        let options = Configuration::load(&site.state).radius_clients.remove(0).options;
+        assert_eq!((options.nas_identifier.as_deref(), options.records_accounting), (Some("Console"), true));
+    }
+
+    nothing_that_older_nodes_misread_is_stored_below_level_5(site) {
+        for level in [4, 5] {
+            site.state.set_level(level);
+            site.with_vpn().policy(reply("radius_reply=Service-Type=6; Class={groups:a*}; 26.9.2:integer=1"));
+            assert!(matches!(site.state.record(&Key::RadiusClient("vpn".into())).unwrap().record, Record::RadiusClient(_)));
+            for value in ["Service-Type=Login", "Port-Limit=1", "11=a", "Tunnel-Type:1=13", "26.9.1:octets=a", "Class={groups|join=;}"] {
+                assert_eq!(site.set(reply(&format!("radius_reply={value}"))).is_ok(), level == 5, "{value}");
+            }
+            assert_eq!(site.set(p("otppin=1").client("nas:vpn")).is_ok(), level == 5);
+            assert_eq!(site.state.run(&SetRadiusClient { nas_identifier: some("a"), ..vpn() }).is_ok(), level == 5);
+            assert_eq!(site.state.run(&SetRadiusClient { records_accounting: Some(true), ..vpn() }).is_ok(), level == 5);
+        }
+    }
+
+    policy_for_a_nas_identifier_overrides_one_for_the_address(site) {
+        site.with_vpn().policy(p("otppin=0").named("A").client("127.0.0.1")).policy(p("otppin=1").named("B").client("nas:admin"));
+        let with_password = format!("pw-hans{}", O[0]);
+        site.check("hans", &with_password, false);
+        for (nas, password, accepted) in [
+            ("vpn", with_password.as_str(), false),
+            ("admin", "pw-hans", false),
+            ("admin", &pin_and_otp(0), false),
+            ("ADMIN", &with_password, true),
+            ("vpn", &pin_and_otp(1), true),
+        ] {
+            assert_eq!(site.radius(&login_at(nas, password)) != RadiusAnswer::Reject, accepted, "{nas} {password}");
+        }
+    }
+
+    challenges_and_cached_logins_do_not_cross_to_a_nas_with_its_own_policies(site) {
+        site.with_vpn().policy(p("auth_cache=1h, challenge_response=*"));
+        site.policy(reply("radius_reply=Service-Type=6").named("B").client("nas:admin"));
+        for (nas, accepted) in [("vpn", true), ("admin", false), ("vpn", true)] {
+            assert_eq!(site.radius(&login_at(nas, &pin_and_otp(0))) != RadiusAnswer::Reject, accepted, "{nas}");
+        }
+        let RadiusAnswer::Challenge { state, .. } = site.radius(&login_at("vpn", "1234")) else { panic!("no challenge") };
+        for (nas, accepted) in [("admin", false), ("vpn-standby", true)] {
+            let response = RadiusLogin { state: some(&state), ..login_at(nas, O[1]) };
+            assert_eq!(site.radius(&response) != RadiusAnswer::Reject, accepted, "{nas}");
+        }
+    }
+
+    group_names_cannot_add_items_to_a_joined_list(site) {
+        site.with_vpn().set_groups(["a", r"x\;admins", r"y\3Badmins", r"admins\00z", "b"].map(str::to_owned).into_iter());
+        site.policy(reply("radius_reply=Class=OU={groups|join=;}"));
+        let expected = vec![("Class".to_owned(), "OU=a;b".to_owned())];
+        assert_eq!(site.radius(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected));
+        assert!(site.state.last_audit().info.contains("x;admins"));
+    }
+
+    addresses_may_be_stored_as_numbers(site) {
+        site.with_vpn().policy(reply("radius_reply=Framed-IP-Address={msRADIUSFramedIPAddress}"));
+        let cases = [
+            ("-1062731510", Some("192.168.1.10")),
+            ("3232235786", Some("192.168.1.10")),
+            ("167772167", Some("10.0.0.7")),
+            ("1000", None),
+            ("-2147483649", None),
+        ];
+        for (counter, (stored, address)) in cases.into_iter().enumerate() {
+            let user = Arc::make_mut(&mut site.state.directory[0].entry);
+            user.attributes.insert("msRADIUSFramedIPAddress".to_owned(), stored.to_owned());
+            let accept = |address: &str| RadiusAnswer::Accept(vec![("Framed-IP-Address".to_owned(), address.to_owned())]);
+            assert_eq!(site.radius(&login("hans", &pin_and_otp(counter))), address.map_or(RadiusAnswer::Reject, accept));
+        }
     }
 
     invalid_clients_are_rejected_with_a_reason(site) {

@@ -24,6 +24,8 @@ spec:
     app.kubernetes.io/component: node
   ports:
     - { name: radius, port: 1812, protocol: UDP, targetPort: radius }
+    # A node serves accounting on its login port.
+    - { name: accounting, port: 1813, protocol: UDP, targetPort: radius }
     {{- if .Values.radius.clientCaFile }}
     - { name: radsec, port: 2083, targetPort: radsec }
     {{- end }}

@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
-use tessera_core::record::{ChallengeOriginV1, EntryPoint, QuotaV1, Record, SignedOutV1};
+use tessera_core::record::{
+    ChallengeOriginV1, EntryPoint, PasswordHintV1, QuotaV1, RadiusClientV2, RadiusOptionsV1, Record,
+    SignedOutV1,
+};
 use tessera_core::time::UnixMillis;
 
-use super::{check_enum, owner};
+use super::{check_enum, owner, radius_client};
 
 pub(super) fn challenge_origin() -> Record {
     Record::ChallengeOrigin(Arc::new(ChallengeOriginV1 {
@@ -29,6 +32,21 @@ pub(super) fn quota() -> Record {
 
 pub(super) const fn signed_out() -> Record {
     Record::SignedOut(SignedOutV1 { at: UnixMillis(200), expires_at: UnixMillis(300) })
+}
+
+pub(super) fn password_hint() -> Record {
+    Record::PasswordHint(Arc::new(PasswordHintV1 {
+        accepted: Some(*b"abc"),
+        rejected: vec![*b"def"],
+        last_input: None,
+        attempts_expire_at: Some(UnixMillis(200)),
+        expires_at: UnixMillis(300),
+    }))
+}
+
+pub(super) fn radius_client_with_options() -> Record {
+    let options = RadiusOptionsV1 { nas_identifier: Some("vpn".into()), records_accounting: true };
+    Record::RadiusClientV2(Arc::new(RadiusClientV2 { base: Arc::new(radius_client()), options }))
 }
 
 #[test]

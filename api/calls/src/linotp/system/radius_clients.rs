@@ -21,6 +21,9 @@ struct RadiusClient {
     /// The host name in the client's certificate; `null` for UDP clients.
     certificate: Option<String>,
     allow_unsigned: bool,
+    /// The NAS-Identifier that the client's requests must have; `null` for any.
+    nas_identifier: Option<String>,
+    record_accounting: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -38,6 +41,8 @@ struct RadiusClients {
     listening: Vec<String>,
     /// The latest packet dropped for each reason in the last ten minutes.
     dropped: Vec<DroppedPacket>,
+    /// Absent on older nodes, which ignore `nas_identifier` and `record_accounting`.
+    supports_options: bool,
 }
 
 pub(crate) const LIST: Doc =
@@ -50,6 +55,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         realm: client.record.realm.as_ref().map(ToString::to_string),
         certificate: client.certificate().map(str::to_owned),
         allow_unsigned: client.record.allows_unsigned,
+        nas_identifier: client.options.nas_identifier.as_deref().map(str::to_owned),
+        record_accounting: client.options.records_accounting,
     });
     let node = &call.shared.node;
     let dropped =
@@ -61,7 +68,12 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             }
         });
     let listening = node.config().radius.describe_listeners();
-    Ok(reply::value(RadiusClients { clients: clients.collect(), listening, dropped: dropped.collect() }))
+    Ok(reply::value(RadiusClients {
+        clients: clients.collect(),
+        listening,
+        dropped: dropped.collect(),
+        supports_options: true,
+    }))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -84,6 +96,8 @@ pub(crate) const SET: Doc = Doc::new("Adds or updates a RADIUS client.", &[value
             optional("certificate", Text, "host name in the client's certificate, for RADIUS over TLS"),
             optional("realm", Text, "realm of the client's users; if empty, taken from the username"),
             optional("allow_unsigned", Flag, "accept requests without a Message-Authenticator"),
+            optional("nas_identifier", Text, "match only requests with this NAS-Identifier; if empty, any"),
+            optional("record_accounting", Flag, "write the start and end of sessions to the audit log"),
             optional("new", Flag, "`true` to create only, `false` to update only"),
         ],
     ]);
@@ -109,6 +123,7 @@ pub(crate) const TEST: Doc =
                 required("user", Text, "User-Name"),
                 required("pass", Secret, "User-Password"),
                 optional("state", Text, "State attribute of the challenge being answered"),
+                optional("nas_identifier", Text, "NAS-Identifier; defaults to the client's"),
             ],
         ]);
 

@@ -1,10 +1,9 @@
 //! Parses the policy form. Values come from the guided editor, unless the corresponding raw text field was edited.
 
-use std::net::IpAddr;
-
 use tessera_api_http::params::Params;
 use tessera_core::decide::system::policy::{PolicyField, PreviewPolicy, SetPolicy};
 use tessera_core::policy::catalogue::{self, AllowedValues};
+use tessera_core::policy::condition::client::RequestClient;
 use tessera_core::policy::form::{Entry, entries, to_action_string};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::value::ValueType;
@@ -95,8 +94,8 @@ impl Draft {
                 }
             });
         let client = text("try_client");
-        if !client.trim().is_empty() && client.trim().parse::<IpAddr>().is_err() {
-            let reason = format!("'{}' is not a valid IP address", client.trim());
+        if RequestClient::parse(&client).is_none() {
+            let reason = format!("'{}' is not a valid IP address or nas:IDENTIFIER", client.trim());
             errors.push(FieldError { field: None, reason });
         }
         let policy = SetPolicy {
@@ -135,7 +134,7 @@ impl Draft {
             policy: self.policy.clone(),
             is_new: self.is_new,
             user: self.user.clone(),
-            client: self.client.trim().parse().ok(),
+            client: RequestClient::parse(&self.client).unwrap_or_default(),
         }
     }
 }
@@ -267,5 +266,6 @@ mod tests {
             Some(&Some(PolicyField::Action("smstext".into())))
         );
         assert_eq!(submit(&[("try_client", "vpn")]).errors.len(), 1);
+        assert!(submit(&[("try_client", "10.0.0.1 nas:vpn")]).dry_run().client.nas.is_some());
     }
 }

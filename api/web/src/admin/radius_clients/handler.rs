@@ -29,11 +29,16 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
 }
 
 async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
-    let RadiusClientRow { name, allows_unsigned, .. } = read_form(&call.params);
+    let RadiusClientRow { name, nas_identifier, allows_unsigned, records_accounting, .. } =
+        read_form(&call.params);
     match action {
         "create" | "edit" => {
             let (is_new, allows_unsigned) = (Some(action == "create"), Some(allows_unsigned));
-            let request = SetRadiusClient { is_new, allows_unsigned, ..read(&mut call.params)? };
+            let form = read(&mut call.params)?;
+            // A password field hides whitespace that was pasted along with the secret.
+            let secret = form.secret.as_ref().map(|secret| secret.expose().trim().into());
+            let records_accounting = Some(records_accounting);
+            let request = SetRadiusClient { is_new, secret, allows_unsigned, records_accounting, ..form };
             if let Some(secret) = call.run_as("system/setRadiusClient", request).await? {
                 let ctx = AdminContext::open(call, Section::Settings).await?;
                 return Ok(ctx.page(
@@ -47,11 +52,12 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
         "try" => {
             let RadiusTestResult { reply, attributes, reason } = run_test(call).await?;
             let user = call.params.owned("user").unwrap_or_default();
-            return render_page(call, TestResult { user, reply, attributes, reason }, None).await;
+            return render_page(call, TestResult { user, nas_identifier, reply, attributes, reason }, None)
+                .await;
         }
         _ => return Err(Refusal::Other("unknown action".to_owned()).into()),
     }
-    Ok(Flash { action, subject: &name, count: 1 }.redirect_to(PAGE))
+    Ok(Flash { action, subject: &name, count: 1 }.redirect_to(call, PAGE))
 }
 
 fn read_form(params: &Params) -> RadiusClientRow {
@@ -62,6 +68,8 @@ fn read_form(params: &Params) -> RadiusClientRow {
         realm: text("realm"),
         certificate: text("certificate"),
         allows_unsigned: params.is_set("allow_unsigned"),
+        nas_identifier: text("nas_identifier"),
+        records_accounting: params.is_set("record_accounting"),
     }
 }
 
@@ -74,6 +82,8 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
             realm: client.record.realm.as_ref().map(ToString::to_string).unwrap_or_default(),
             certificate: client.certificate().unwrap_or_default().to_owned(),
             allows_unsigned: client.record.allows_unsigned,
+            nas_identifier: client.options.nas_identifier.as_deref().unwrap_or_default().to_owned(),
+            records_accounting: client.options.records_accounting,
         }
     });
     let (clients, params, node) = (rows.collect::<Vec<_>>(), &call.params, &call.shared.node);

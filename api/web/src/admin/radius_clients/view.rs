@@ -22,12 +22,15 @@ pub(crate) struct RadiusClientRow {
     pub(crate) certificate: String,
     /// Whether the client may omit the Message-Authenticator.
     pub(crate) allows_unsigned: bool,
+    pub(crate) nas_identifier: String,
+    pub(crate) records_accounting: bool,
 }
 
 /// The result of a test login; empty before the first test.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TestResult {
     pub(crate) user: String,
+    pub(crate) nas_identifier: String,
     pub(crate) reply: &'static str,
     pub(crate) attributes: Vec<[String; 2]>,
     pub(crate) reason: String,
@@ -105,8 +108,10 @@ impl RadiusClientsPage<'_> {
                     h3 { (client.name) }
                     p.soft {
                         (client.addresses)
+                        @if !client.nas_identifier.is_empty() { " · NAS-Identifier " (client.nas_identifier) }
                         @if !client.certificate.is_empty() { " · TLS, " (client.certificate) }
                         @if !client.realm.is_empty() { " · Realm " (client.realm) }
+                        @if client.records_accounting { " · " (language.say("Sessions recorded", "Sitzungen protokolliert")) }
                     }
                 }
                 @if client.allows_unsigned { (StatusStyle::Warn.badge(&html! { (language.say("Unsigned", "Unsigniert")) })) }
@@ -184,12 +189,16 @@ impl RadiusClientsPage<'_> {
             }
             (text_field("address", &client.addresses, language.say("Addresses", "Adressen"),
                 language.say("Source IP addresses or networks, such as 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients, etwa 192.0.2.10, 10.1.0.0/16")))
+            (text_field("nas_identifier", &client.nas_identifier, "NAS-Identifier",
+                language.say("Only needed if several clients share an address.", "Nur nötig, wenn mehrere Clients dieselbe Adresse haben.")))
             (field("realm", "Realm", "", None, &dropdown("realm", &realms, &client.realm)))
             (field("secret", language.say("Shared secret", "Shared Secret"), secret_help, None, &password("secret")))
             (text_field("certificate", &client.certificate, language.say("Certificate hostname", "Hostname im Zertifikat"),
                 language.say("Only for RADIUS over TLS, instead of a secret.", "Nur für RADIUS über TLS, statt eines Shared Secrets.")))
             (checkbox("allow_unsigned", "1", client.allows_unsigned, language.say("Allow requests without a Message-Authenticator (legacy devices)",
                 "Anfragen ohne Message-Authenticator erlauben (ältere Geräte)")))
+            (checkbox("record_accounting", "1", client.records_accounting, language.say("Record sessions in the audit log (accounting)",
+                "Sitzungen im Audit-Log protokollieren (Accounting)")))
         }
     }
 }
@@ -213,6 +222,8 @@ impl TestResult {
             (text_field("user", &self.user, "User-Name", ""))
             (field("pass", label, language.say("This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
                 "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch."), None, &password("pass")))
+            (text_field("nas_identifier", &self.nas_identifier, "NAS-Identifier",
+                language.say("Leave empty to use the client’s.", "Leer lassen, um den des Clients zu verwenden.")))
         }
     }
 }

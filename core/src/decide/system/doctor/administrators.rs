@@ -81,7 +81,7 @@ fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -
         entry: Some(user),
     };
     // Without a client and a time, these are the policies that apply from any address at any time.
-    let subject = Subject { user: Some(identity), realm: Some(ADMIN_REALM), client: None, time: None };
+    let subject = Subject { user: Some(identity), realm: Some(ADMIN_REALM), ..Subject::default() };
     let lookup = Lookup { selection: Precedence::Lazy, ..Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name) };
     // An unparsable policy blocks the sign-in entirely, so it is not an MFA gap.
     let matches = policies.select(&lookup, &subject, &mut OwnResolverOnly).ok()?;

@@ -7,7 +7,7 @@ use super::query::{SubjectUser, identity};
 use super::rename_legacy_actions;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify, non_empty};
-use crate::decide::policy_lookup::{local_time, parse_client};
+use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::{SystemRight, WRITE};
@@ -78,13 +78,14 @@ impl Request for ExplainPolicy {
         let name = non_empty(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
         let action = non_empty(self.action.as_deref()).ok_or(Refusal::MissingParameter("action"))?;
         let scope = Scope::find(name).ok_or_else(|| Refusal::Other(format!("unknown scope '{name}'")))?;
-        let address = parse_client(self.client.as_deref().unwrap_or_default().trim())?;
+        let client = parse_simulated_client(self.client.as_deref().unwrap_or_default().trim())?;
         if let Some(file) = non_empty(self.draft.as_deref()) {
             require(cx, &WRITE)?;
             let draft_config = cx.view.configuration().with_policy_changes(&parse_drafts(file)?);
             cx.view.override_configuration(Arc::new(draft_config));
         }
-        let realm = non_empty(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
+        let realm = non_empty(self.realm.as_deref())
+            .map(|realm| cx.view.configuration().canonical_realm(realm).to_string());
         let user = to_nfc(self.user.as_deref().unwrap_or_default().trim()).into_owned();
         let params = UserParams { user, realm: realm.clone(), res_conf: None };
         let is_user_scope = !scope.applies_to_administrators();
@@ -93,7 +94,8 @@ impl Request for ExplainPolicy {
         let subject = Subject {
             user: identity(&params.user, realm.as_deref(), known),
             realm: realm.as_deref(),
-            client: address,
+            client: client.address,
+            nas: client.nas,
             time: Some(local_time(cx)),
         };
         let explained = explain_action(cx, scope, action, &subject)?;

@@ -2,7 +2,6 @@
 //! affects, and who could still edit policies.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -18,6 +17,7 @@ use crate::decision::Stop;
 use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
 use crate::policy::catalogue::authentication as login;
+use crate::policy::condition::client::RequestClient;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::query::Lookup;
 use crate::policy::{Identity, Policy, Scope, Subject};
@@ -34,7 +34,7 @@ pub struct PreviewPolicy {
     pub is_new: bool,
     /// The user or administrator to preview the policy for. If empty, only the policy itself is checked.
     pub user: String,
-    pub client: Option<IpAddr>,
+    pub client: RequestClient,
 }
 
 #[derive(Clone, Debug)]
@@ -142,7 +142,7 @@ struct PreviewUser {
     /// The login as entered, without the realm suffix.
     login: String,
     realm: Option<String>,
-    client: Option<IpAddr>,
+    client: RequestClient,
 }
 
 impl PreviewUser {
@@ -185,7 +185,13 @@ impl PreviewUser {
         } else {
             self.realm.as_deref()
         };
-        Subject { user: self.identity(), realm, client: self.client, time: Some(local_time(cx)) }
+        Subject {
+            user: self.identity(),
+            realm,
+            client: self.client.address,
+            nas: self.client.nas,
+            time: Some(local_time(cx)),
+        }
     }
 
     /// Returns the user's value for each action, or an empty list if no user was given.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, non_empty};
-use crate::decide::policy_lookup::{local_time, parse_client};
+use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Definition, definitions};
@@ -186,10 +186,10 @@ impl Request for CheckPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyCheckResult, Stop> {
         let required = |text: &Option<String>, name| text.clone().ok_or(Refusal::MissingParameter(name));
         let user = required(&self.user, "user")?;
-        let realm = required(&self.realm, "realm")?.trim().to_lowercase();
+        let realm = cx.view.configuration().canonical_realm(&required(&self.realm, "realm")?);
         let scope = required(&self.scope, "scope")?;
         let action = required(&self.action, "action")?;
-        let address = parse_client(required(&self.client, "client")?.trim())?;
+        let client = parse_simulated_client(required(&self.client, "client")?.trim())?;
         let scope = Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("unknown scope '{scope}'")))?;
         let configuration = cx.view.configuration();
         cx.audit.success = true;
@@ -211,7 +211,8 @@ impl Request for CheckPolicy {
         let known = if is_permission_scope { UserResolution::NoUser } else { identify(cx, &params)? };
         let subject_user = identity(&params.user, realm, SubjectUser::of(cx, &known, &params.user));
         let wall_time = (!is_permission_scope).then(|| local_time(cx));
-        let subject = Subject { user: subject_user, realm, client: address, time: wall_time };
+        let subject =
+            Subject { user: subject_user, realm, client: client.address, nas: client.nas, time: wall_time };
         let found = configuration.policies.select(&lookup, &subject, cx)?;
         let names: Vec<_> = found.iter().map(|found| found.policy.name.clone()).collect();
         Ok(PolicyCheckResult::Policies(

@@ -1,0 +1,46 @@
+//! Acknowledges and optionally records Accounting-Requests (RFC 2866).
+
+use std::time::Instant;
+
+use tessera_api_http::metrics::Limit;
+use tessera_api_http::reply::ReplyOutcome;
+use tessera_api_http::request_id::RequestId;
+use tessera_core::algo::radius::accounting::AccountingEvent;
+use tessera_core::algo::radius::{ACCOUNTING_RESPONSE, Packet};
+use tessera_core::decide::login::radius_accounting::{ACTION, RecordAccounting};
+use tessera_core::facts::Caller;
+use tessera_node::RunError;
+
+use crate::admission::{AdmittedRequest, Service};
+
+/// Returns the Accounting-Response, or `None` if recording failed, so that the client retries.
+pub(crate) async fn acknowledge(request: &AdmittedRequest, packet: &Packet<'_>) -> Option<Vec<u8>> {
+    let started = Instant::now();
+    let result =
+        if request.service == Service::RecordedAccounting { record(request, packet).await } else { Ok(()) };
+    let outcome = if result.is_ok() { ReplyOutcome::Ok } else { ReplyOutcome::Unavailable };
+    request.server.accounting_metrics.observe(outcome, started.elapsed());
+    result.ok()?;
+    Some(request.start_reply(ACCOUNTING_RESPONSE, packet)?.finish_accounting())
+}
+
+/// Skips events over the limit. They are still acknowledged, because some gateways would disconnect the user.
+async fn record(request: &AdmittedRequest, packet: &Packet<'_>) -> Result<(), RunError> {
+    let shared = &request.server.shared;
+    let Some(event) = AccountingEvent::read(packet) else { return Ok(()) };
+    let Some(committed) = request.server.recent_events.register(&request.client, &event, Instant::now())
+    else {
+        shared.metrics.record_limit_exceeded(Limit::Audit);
+        return Ok(());
+    };
+    let caller = Caller {
+        client: request.peer.ip().to_string(),
+        action: ACTION.to_owned(),
+        request_id: RequestId::generate().0,
+        ..Caller::default()
+    };
+    let row = RecordAccounting { radius_client: request.client.clone(), event };
+    // Retransmissions wait for the first attempt, and take over if it fails.
+    committed.get_or_try_init(|| async { shared.node.run_login(&row, &caller).await.map(drop) }).await?;
+    Ok(())
+}

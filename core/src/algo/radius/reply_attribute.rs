@@ -1,0 +1,198 @@
+//! The attributes that policies can add to an Access-Accept.
+
+use std::ops::RangeInclusive;
+
+use super::VALUE_MAX;
+use super::attribute_names::{LEVEL_4_NAMES, Occurs, RESERVED, STANDARD, VENDOR};
+use super::data_type::DataType;
+use super::dictionary::VENDOR_SPECIFIC;
+use super::value_names::value_names;
+
+/// A larger first byte is part of the value (RFC 2868 section 3.3).
+const TAG_MAX: u8 = 0x1f;
+const PLAIN_NUMBERS: RangeInclusive<u8> = 1..=240;
+/// Attributes whose value starts with a second number (RFC 6929 section 2.1).
+const EXTENDED_NUMBERS: RangeInclusive<u8> = 241..=244;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum AttributeId {
+    Standard(u8),
+    Extended(u8, u8),
+    Vendor(u32, u8),
+}
+
+impl AttributeId {
+    /// Parses `11`, `241.5` or `26.9.1`.
+    fn parse(text: &str) -> Option<Self> {
+        if let Some(numbers) = text.strip_prefix("26.") {
+            let (vendor, number) = numbers.split_once('.')?;
+            return Some(Self::Vendor(vendor.parse().ok()?, number.parse().ok()?));
+        }
+        Some(match text.split_once('.') {
+            Some((outer, inner)) => Self::Extended(outer.parse().ok()?, inner.parse().ok()?),
+            None => Self::Standard(text.parse().ok()?),
+        })
+    }
+
+    fn is_allowed(self) -> bool {
+        match self {
+            Self::Standard(number) => {
+                PLAIN_NUMBERS.contains(&number) && RESERVED.iter().all(|(_, reserved)| *reserved != number)
+            }
+            // These control fragmentation and packet sizes (RFC 7499, RFC 7930).
+            Self::Extended(241, 1..=4) => false,
+            Self::Extended(outer, inner) => {
+                EXTENDED_NUMBERS.contains(&outer) && PLAIN_NUMBERS.contains(&inner)
+            }
+            Self::Vendor(vendor, _) => vendor > 0,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReplyAttribute {
+    id: AttributeId,
+    pub(crate) data_type: DataType,
+    occurs: Occurs,
+    /// The tunnel that the attribute belongs to, or 0.
+    tag: u8,
+}
+
+impl ReplyAttribute {
+    /// Looks up an attribute by name (ignoring case) or number. A colon may follow, with a tag or a data type.
+    #[must_use]
+    pub fn find(text: &str) -> Option<Self> {
+        let name = text.split_once(':').map_or(text, |(name, _)| name);
+        let attribute = Self::by_name(name).or_else(|| Self::by_number(name))?;
+        let Some((_, suffix)) = text.split_once(':') else { return Some(attribute) };
+        if attribute.occurs == Occurs::PerTag
+            && let Ok(tag @ ..=TAG_MAX) = suffix.parse::<u8>()
+        {
+            return Some(Self { tag, ..attribute });
+        }
+        let data_type = DataType::find(suffix)?;
+        let is_single = attribute.data_type.is_string() && !data_type.is_string();
+        Some(Self { data_type, occurs: if is_single { Occurs::Once } else { attribute.occurs }, ..attribute })
+    }
+
+    const fn new(id: AttributeId, data_type: DataType, occurs: Occurs) -> Self {
+        Self { id, data_type, occurs, tag: 0 }
+    }
+
+    fn standard() -> impl Iterator<Item = (&'static str, Self)> {
+        STANDARD.iter().map(|&(name, number, data_type, occurs)| {
+            (name, Self::new(AttributeId::Standard(number), data_type, occurs))
+        })
+    }
+
+    fn vendor_specific() -> impl Iterator<Item = (&'static str, Self)> {
+        VENDOR.iter().map(|&(name, vendor, number, data_type, occurs)| {
+            (name, Self::new(AttributeId::Vendor(vendor, number), data_type, occurs))
+        })
+    }
+
+    fn by_name(name: &str) -> Option<Self> {
+        let mut all = Self::standard().chain(Self::vendor_specific());
+        all.find_map(|(known, attribute)| known.eq_ignore_ascii_case(name).then_some(attribute))
+    }
+
+    fn by_number(text: &str) -> Option<Self> {
+        let id = AttributeId::parse(text).filter(|id| id.is_allowed())?;
+        let known = Self::standard().find_map(|(_, attribute)| (attribute.id == id).then_some(attribute));
+        Some(known.unwrap_or(Self::new(id, DataType::Text, Occurs::Many)))
+    }
+
+    pub fn vendor_names() -> impl Iterator<Item = &'static str> {
+        Self::vendor_specific().map(|(name, _)| name)
+    }
+
+    /// Describes what to write instead of a name that [`Self::find`] rejects.
+    pub(crate) fn expected_name(text: &str) -> String {
+        let name = text.split_once(':').map_or(text, |(name, _)| name);
+        if RESERVED
+            .iter()
+            .any(|(known, number)| known.eq_ignore_ascii_case(name) || name.parse() == Ok(*number))
+        {
+            format!("another attribute instead of {text}, which is reserved for the RADIUS protocol")
+        } else if Self::find(name).is_some() {
+            format!(
+                "a data type such as integer, or a tunnel attribute's tag up to {TAG_MAX}, after the colon in {text}"
+            )
+        } else {
+            let vendors = Self::vendor_names().collect::<Vec<_>>().join(", ");
+            format!(
+                "a standard attribute's name or number, 26.VENDOR.TYPE or one of {vendors} instead of {text}"
+            )
+        }
+    }
+
+    /// Returns true if nodes below format level 5 understand this name.
+    pub(crate) fn is_level_4_name(name: &str) -> bool {
+        let has_level_4_type = matches!(name.split_once(':'), None | Some((_, "integer" | "ipaddr")));
+        (name.starts_with("26.") && has_level_4_type)
+            || LEVEL_4_NAMES.iter().any(|known| known.eq_ignore_ascii_case(name))
+    }
+
+    #[must_use]
+    pub fn is_repeatable(self) -> bool {
+        self.occurs == Occurs::Many
+    }
+
+    /// Returns the attribute number and encoded value. The error describes the expected input.
+    pub fn encode(self, text: &str) -> Result<(u8, Vec<u8>), String> {
+        let value = self.with_tag(self.encode_value(text)?)?;
+        let (number, header) = match self.id {
+            AttributeId::Standard(number) => (number, Vec::new()),
+            AttributeId::Extended(outer, inner) => (outer, vec![inner]),
+            AttributeId::Vendor(vendor, number) => {
+                let length = u8::try_from(value.len() + 2).unwrap_or(u8::MAX);
+                (VENDOR_SPECIFIC, vendor.to_be_bytes().into_iter().chain([number, length]).collect())
+            }
+        };
+        let bytes_max = VALUE_MAX - header.len();
+        if value.len() > bytes_max {
+            return Err(format!("a shorter string (at most {bytes_max} bytes)"));
+        }
+        Ok((number, [header, value].concat()))
+    }
+
+    fn encode_value(self, text: &str) -> Result<Vec<u8>, String> {
+        let names = if let (AttributeId::Standard(number), DataType::Integer) = (self.id, self.data_type) {
+            value_names(number)
+        } else {
+            &[]
+        };
+        if let Some((_, number)) = names.iter().find(|(name, _)| is_spelling_of(name, text)) {
+            return Ok(number.to_be_bytes().into());
+        }
+        self.data_type.encode(text).ok_or_else(|| {
+            let names: Vec<&str> = names.iter().map(|(name, _)| *name).collect();
+            let expected = self.data_type.expected();
+            if names.is_empty() {
+                expected.to_owned()
+            } else {
+                format!("{expected} or one of {}", names.join(", "))
+            }
+        })
+    }
+
+    /// A tag replaces the first byte of a number, and precedes a string.
+    fn with_tag(self, mut value: Vec<u8>) -> Result<Vec<u8>, String> {
+        match (self.occurs, self.data_type, value.first_mut()) {
+            (Occurs::PerTag, DataType::Integer, Some(first)) if self.tag > 0 => {
+                if std::mem::replace(first, self.tag) != 0 {
+                    return Err("a number of at most 24 bits".to_owned());
+                }
+            }
+            (Occurs::PerTag, DataType::Text, _) if self.tag > 0 => value.insert(0, self.tag),
+            _ => {}
+        }
+        Ok(value)
+    }
+}
+
+/// Also accepts the spelling of RFC 2865, such as `NAS Prompt` for `NAS-Prompt-User`.
+fn is_spelling_of(name: &str, text: &str) -> bool {
+    let text = text.replace(' ', "-");
+    [name, name.trim_end_matches("-User")].iter().any(|name| name.eq_ignore_ascii_case(&text))
+}
