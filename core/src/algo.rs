@@ -1,6 +1,7 @@
 //! Stateless OTP algorithms and wire formats, tested against the published test vectors.
 
 pub mod cbc;
+pub mod chap;
 mod counter_mac;
 mod der;
 pub mod dpw;

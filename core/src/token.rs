@@ -155,6 +155,13 @@ pub trait TokenRules: Sync {
         Err(TokenError::Unusable("this token type cannot list future OTPs"))
     }
 
+    /// Computes the last accepted OTP and all OTPs within `window` of the current one, whether used or not. Returns
+    /// none for types that cannot. Ignores `attempt.otp`.
+    fn nearby_otps(&self, attempt: &Attempt<'_>, window: u64) -> Result<Vec<SecretText>, TokenError> {
+        let _ = (attempt, window);
+        Ok(Vec::new())
+    }
+
     /// Returns the external query that must be answered before the OTP can be verified.
     fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
         let _ = attempt;

@@ -24,6 +24,7 @@ mod metrics;
 mod monitoring;
 mod openapi;
 mod radius;
+mod radius_chap;
 mod reference;
 mod reporting;
 mod rights;

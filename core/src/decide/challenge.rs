@@ -57,6 +57,15 @@ pub(crate) fn find_by_transaction(cx: &mut Context<'_>, transaction: &str) -> Ve
     found
 }
 
+/// Returns true if the input is meant as an answer to `transaction`. If the transaction no longer exists, the input is
+/// either a late answer, such as a code or "OK", or a new login from a client that kept an old ID.
+pub(crate) fn is_probably_answer(cx: &mut Context<'_>, transaction: Option<&str>, input: &str) -> bool {
+    const ANSWER_LETTERS_MAX: usize = 3;
+    let Some(transaction) = transaction.filter(|id| !id.is_empty()) else { return false };
+    input.chars().filter(|c| !c.is_ascii_digit()).count() <= ANSWER_LETTERS_MAX
+        || !find_by_transaction(cx, transaction).is_empty()
+}
+
 fn load_challenges(cx: &mut Context<'_>, keys: &[Key]) -> Vec<StoredChallenge> {
     let mut found: Vec<StoredChallenge> = Vec::with_capacity(keys.len());
     for key in keys {

@@ -1,17 +1,17 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
 use super::auth_context::AuthContext;
+use super::password::{self, PasswordResult};
 use super::policy_lookup::{PolicyTarget, value, value_for_entry_point};
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, resolver_ref};
+use crate::decide::directory::user::KnownUser;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Question;
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, Pin, TokenV1};
 use crate::secret::{Purpose, SealError, Sealed, SecretText, constant_time_eq};
 use crate::user::{RealmName, Serial};
-use crate::user_input::{is_garbled, unicode_forms};
+use crate::user_input::unicode_forms;
 
 /// Returns the PIN mode from the policies of the user's realm. Without a user, uses the tokens' realms or the default
 /// realm.
@@ -182,20 +182,6 @@ pub fn is_token_pin(
     Ok(false)
 }
 
-/// Returns true if an encoding error corrupted the input, and notes that in the audit row.
-///
-/// Such input is never checked or forwarded, because each attempt would count as a wrong password and could lock a
-/// token or an account.
-pub(crate) fn has_encoding_errors(cx: &mut Context<'_>, submitted: &str) -> bool {
-    let is_undecodable = is_garbled(submitted);
-    if is_undecodable && !cx.audit.info.contains(ENCODING_ERROR_MESSAGE) {
-        cx.note(ENCODING_ERROR_MESSAGE);
-    }
-    is_undecodable
-}
-
-const ENCODING_ERROR_MESSAGE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
-
 /// Returns the stored form of a PIN: encrypted if `reversible`, otherwise hashed.
 ///
 /// # Errors
@@ -231,14 +217,13 @@ pub fn store_device_pin(
 pub struct PinCheck<'a> {
     mode: OtpPinMode,
     user: Option<&'a KnownUser>,
-    matched: Option<SecretText>,
     resolver_unavailable: bool,
 }
 
 impl<'a> PinCheck<'a> {
     #[must_use]
     pub const fn new(mode: OtpPinMode, user: Option<&'a KnownUser>) -> Self {
-        Self { mode, user, matched: None, resolver_unavailable: false }
+        Self { mode, user, resolver_unavailable: false }
     }
 
     #[must_use]
@@ -274,42 +259,12 @@ impl<'a> PinCheck<'a> {
         }
     }
 
-    /// Verifies the user's password. After a match, later candidates are compared locally, so that a user with several
-    /// tokens needs only one resolver query.
-    fn verify_password(&mut self, cx: &mut Context<'_>, password: &str) -> Result<bool, Stop> {
+    fn verify_password(&mut self, cx: &mut Context<'_>, submitted: &str) -> Result<bool, Stop> {
         let Some(user) = self.user else { return Ok(false) };
-        if has_encoding_errors(cx, password) {
-            return Ok(false);
-        }
-        let password = SecretText::from(password);
-        if let Some(matched) = &self.matched {
-            return Ok(*matched == password);
-        }
-        let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
-        let user_id = user.owner.user_id.clone();
-        let question = Question::CheckPassword { resolver, user_id, password: password.clone() };
-        self.resolver_unavailable |= cx.ask(question.clone())?.resolver_failure().is_some();
-        let is_valid = cx.ask_bool(question)?;
-        if is_valid {
-            self.matched = Some(password);
-        }
-        Ok(is_valid)
+        let result = password::verify_next_to_otp(cx, user, submitted)?;
+        self.resolver_unavailable |= result == PasswordResult::Unavailable;
+        Ok(result.is_correct())
     }
-}
-
-/// Verifies the user's password. An empty password always fails, because directories treat it as an anonymous bind.
-pub(crate) fn verify_password(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    submitted: Option<&SecretText>,
-) -> Result<bool, Stop> {
-    let Some(password) = submitted.filter(|password| !password.expose().is_empty()) else { return Ok(false) };
-    if has_encoding_errors(cx, password.expose()) {
-        return Ok(false);
-    }
-    let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
-    let (user_id, password) = (user.owner.user_id.clone(), password.clone());
-    cx.ask_bool(Question::CheckPassword { resolver, user_id, password })
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
 //! Validation of policies before they are stored.
 
 use super::action_syntax::{ActionMap, RawValue};
-use super::catalogue::authentication::AUTH_CACHE;
+use super::catalogue::authentication::{AUTH_CACHE, OTP_SEPARATOR};
 use super::catalogue::authorization::RADIUS_REPLY;
 use super::catalogue::{self, AllowedValues, Definition, admin};
 use super::condition::time::{self, InvalidTime};
 use super::radius_reply::RadiusReply;
 use super::scope::Scope;
 use super::set::{Policy, none_as_empty};
-use super::value::{ActionValue, AuthCache, IntOrDuration, ValueType, words};
+use super::value::{ActionValue, AuthCache, IntOrDuration, OtpSeparator, ValueType, words};
 use crate::record::PolicyV1;
 use crate::settings::parse_switch;
 
@@ -96,6 +96,8 @@ fn check_grammar(action: &'static str, raw: &RawValue) -> Result<(), InvalidActi
         RadiusReply::parse(&value).err()
     } else if action == AUTH_CACHE.name && AuthCache::read(raw).is_none() {
         Some("a duration of at most one day and a repeat count, such as 10s/2".to_owned())
+    } else if action == OTP_SEPARATOR.name && OtpSeparator::read(raw).is_none() {
+        Some("one punctuation character in quotes, such as \",\"".to_owned())
     } else {
         None
     };

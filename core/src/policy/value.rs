@@ -149,6 +149,22 @@ impl ActionValue for OtpPinMode {
     }
 }
 
+/// The value of `otp_separator`, or `None` if the policy turns it off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OtpSeparator(pub Option<char>);
+
+impl ActionValue for OtpSeparator {
+    const KIND: ValueType = ValueType::Text;
+
+    fn read(raw: &RawValue) -> Option<Self> {
+        match raw {
+            RawValue::On => None,
+            RawValue::Off => Some(Self(None)),
+            RawValue::Text(text) => text.parse().ok().filter(char::is_ascii_punctuation).map(Some).map(Self),
+        }
+    }
+}
+
 /// The lock duration if `lock_ends` has no value.
 pub(crate) const DEFAULT_LOCK_SECONDS: u64 = 15 * 60;
 

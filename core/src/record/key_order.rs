@@ -41,6 +41,7 @@ impl Key {
             Self::ChallengeOrigin(id) => (22, id.as_str()),
             Self::Quota(owner) => (23, &**owner),
             Self::SignedOut(admin) => (24, &**admin),
+            Self::PasswordHint(owner) => (25, &**owner),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -81,6 +82,7 @@ impl Key {
             22 => Self::ChallengeOrigin(text.into()),
             23 => Self::Quota(text.into()),
             24 => Self::SignedOut(text.into()),
+            25 => Self::PasswordHint(text.into()),
             _ => return None,
         })
     }
@@ -154,7 +156,7 @@ mod tests {
     const SAMPLES: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
     fn keys() -> Vec<Key> {
-        let text: [fn(&str) -> Key; 20] = [
+        let text: [fn(&str) -> Key; 21] = [
             |text| Key::Token(text.into()),
             |text| Key::Usage(text.into()),
             |text| Key::Challenge(text.into()),
@@ -174,6 +176,7 @@ mod tests {
             |text| Key::ChallengeOrigin(text.into()),
             |text| Key::Quota(text.into()),
             |text| Key::SignedOut(text.into()),
+            |text| Key::PasswordHint(text.into()),
             |text| Key::Provider(Channel::Email, text.into()),
         ];
         let mut all: Vec<Key> = text.iter().flat_map(|key| SAMPLES.map(key)).collect();

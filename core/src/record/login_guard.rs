@@ -1,4 +1,4 @@
-//! Records that protect logins: challenge origins, message quotas and forced sign-outs.
+//! Records that protect logins: challenge origins, message quotas, forced sign-outs and password hints.
 
 use std::sync::Arc;
 
@@ -55,6 +55,23 @@ pub struct SignedOutV1 {
     /// Sessions that started at or before this time are invalid.
     pub at: UnixMillis,
     /// When the last revoked session would have expired.
+    pub expires_at: UnixMillis,
+}
+
+/// A keyed checksum of a text, deliberately too short to confirm a guess.
+pub type PasswordTag = [u8; 3];
+
+/// Helps to tell a directory password from a password plus a mistyped OTP, without a failed bind.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PasswordHintV1 {
+    /// The password that the directory accepted last.
+    pub accepted: Option<PasswordTag>,
+    /// Candidates that the directory recently rejected, newest first.
+    pub rejected: Vec<PasswordTag>,
+    /// The most recent ambiguous input.
+    pub last_input: Option<PasswordTag>,
+    /// When `rejected` and `last_input` stop counting.
+    pub attempts_expire_at: Option<UnixMillis>,
     pub expires_at: UnixMillis,
 }
 

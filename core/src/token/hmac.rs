@@ -7,6 +7,7 @@ use super::{
 use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
+use crate::algo::totp::window_around;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_HOTP;
@@ -73,6 +74,12 @@ impl TokenRules for Hmac {
 
     fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         is_last_code(attempt, attempt.settings.hotp_hash())
+    }
+
+    fn nearby_otps(&self, attempt: &Attempt<'_>, window: u64) -> Result<Vec<SecretText>, TokenError> {
+        let hotp = hotp_for_attempt(attempt, attempt.settings.hotp_hash())?;
+        let counters = window_around(attempt.usage.next_counter, window, window);
+        Ok(counters.map(|counter| hotp.code(counter).as_str().into()).collect())
     }
 
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {

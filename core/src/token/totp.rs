@@ -75,6 +75,13 @@ impl TokenRules for Totp {
         super::hmac::is_last_code(attempt, attempt.settings.totp_hash())
     }
 
+    fn nearby_otps(&self, attempt: &Attempt<'_>, window: u64) -> Result<Vec<SecretText>, TokenError> {
+        let hotp = hotp_for_attempt(attempt, attempt.settings.totp_hash())?;
+        let steps = window_around(Clock::from_attempt(attempt)?.current, window, window);
+        let last = attempt.usage.next_counter.checked_sub(1);
+        Ok(steps.chain(last).map(|step| hotp.code(step).as_str().into()).collect())
+    }
+
     fn find_past_step(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenError> {
         let hotp = hotp_for_attempt(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::from_attempt(attempt)?;

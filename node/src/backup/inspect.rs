@@ -155,6 +155,7 @@ const fn record_label(key: &Key) -> &'static str {
         Key::CachedLogin(_) => "cached logins",
         Key::ChallengeOrigin(_) => "origins of challenges",
         Key::Quota(_) => "message counters",
+        Key::PasswordHint(_) => "password hints",
         Key::SignedOut(_) => "sign-outs of administrators",
     }
 }

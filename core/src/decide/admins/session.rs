@@ -8,10 +8,10 @@ use zeroize::Zeroizing;
 use super::end_all_sessions::next_timestamp;
 use super::local_accounts::audit_name;
 use crate::context::{Context, Request};
-use crate::decide::directory::account_status::BlockReason;
+use crate::decide::directory::account_status::{BlockReason, reported_restriction};
 use crate::decide::directory::prefetch_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
-use crate::decide::pin::has_encoding_errors;
+use crate::decide::password::has_encoding_errors;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::facts::{Administrator, Question};
 use crate::record::{Key, Record, ResolverKind, RevocationV1};
@@ -86,13 +86,16 @@ impl AdminLogin {
             return Ok(None);
         }
         let resolvers = resolvers.unwrap_or_default();
+        let mut checked_accounts = Vec::new();
         for (position, spec) in resolvers.iter().enumerate() {
             // Query the remaining resolvers concurrently, in case this one is down or does not know the login.
             if prefetch_login(cx, &[spec], &self.login).is_err() {
                 let all: Vec<&ResolverSpec> = resolvers.iter().skip(position).collect();
                 prefetch_login(cx, &all, &self.login)?;
             }
-            let Some(authenticated) = self.authenticate_with(cx, spec)? else { continue };
+            let Some(authenticated) = self.authenticate_with(cx, spec, &mut checked_accounts)? else {
+                continue;
+            };
             let administrator = &authenticated.administrator;
             if administrator.login != self.login {
                 cx.note(&format!("login typed as '{}'", self.login));
@@ -102,14 +105,20 @@ impl AdminLogin {
             cx.audit.success = true;
             return Ok(Some(authenticated));
         }
+        if let Some(restriction) = reported_restriction(cx) {
+            cx.note_failure(restriction.reason());
+        }
         Ok(None)
     }
 
     /// Checks the password against one resolver.
+    ///
+    /// Skips the Active Directory accounts in `checked_accounts`, so that one typo counts once towards their lockout.
     fn authenticate_with(
         &self,
         cx: &mut Context<'_>,
         spec: &ResolverSpec,
+        checked_accounts: &mut Vec<[u8; 16]>,
     ) -> Result<Option<AuthenticatedAdmin>, Stop> {
         if is_local_admins(spec) {
             let user_id = UserId::from(self.login.as_str());
@@ -132,6 +141,10 @@ impl AdminLogin {
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         cx.subjects.insert(LoginSubject::User(owner.clone()));
+        if entry.account.guid.is_some_and(|guid| checked_accounts.contains(&guid)) {
+            return Ok(None);
+        }
+        checked_accounts.extend(entry.account.guid);
         if let Some(block_reason) = BlockReason::from_entry(cx, &entry) {
             block_reason.record(cx);
             return Ok(None);

@@ -18,17 +18,20 @@
 //!
 //! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
 //! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
+//! If the PIN is the resolver password, [`password`] determines the order of the checks.
 
 mod challenge_types;
 mod forward_target;
 mod input;
 mod outcome;
+mod password;
 mod push;
 mod replay;
+mod response;
 mod state;
 mod upstream;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::expired_tokens::retire;
@@ -41,7 +44,8 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account_status;
-use crate::decide::pin::{PinCheck, Split, has_encoding_errors};
+use crate::decide::password::has_encoding_errors;
+use crate::decide::pin::{PinCheck, Split};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
@@ -90,11 +94,16 @@ pub(crate) fn check_tokens(
         candidates: Vec::with_capacity(serials.len()),
         skip_reason: None,
         may_query_upstream: false,
+        awaiting_password: None,
     };
-    for serial in serials {
-        checker.check_token(cx, serial)?;
+    if checker.uses_password() {
+        checker.check_with_password(cx, serials)?;
+    } else {
+        for serial in serials {
+            checker.check_token(cx, serial)?;
+        }
+        checker.check_upstream_tokens(cx)?;
     }
-    checker.check_upstream_tokens(cx)?;
     checker.combine_results(cx)
 }
 
@@ -150,6 +159,8 @@ struct TokenChecker<'a> {
     skip_reason: Option<FailureReason>,
     /// Whether upstream OTP servers may be queried yet.
     may_query_upstream: bool,
+    /// Set while the entire input must not be tried as the password. Collects the tokens that asked for that.
+    awaiting_password: Option<BTreeSet<Serial>>,
 }
 
 impl<'a> TokenChecker<'a> {
@@ -227,6 +238,7 @@ impl<'a> TokenChecker<'a> {
         candidate: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let result = match candidate.rules().profile().modes {
+            _ if !self.login.form.allows_challenges() => return self.authenticate(cx, candidate),
             LoginModes::Authenticate => return self.authenticate(cx, candidate),
             LoginModes::Both
                 if !self.should_challenge(candidate) && !self.refers_to_challenge(cx, candidate) =>
@@ -287,6 +299,10 @@ impl<'a> TokenChecker<'a> {
         cx: &mut Context<'_>,
         subject: &CandidateToken<'_>,
     ) -> Result<bool, Interruption> {
+        if let Some(waiting) = &mut self.awaiting_password {
+            waiting.insert(subject.serial.clone());
+            return Ok(false);
+        }
         let submitted = self.login.submitted.expose();
         Ok(self.pins.accepts(cx, subject.serial, subject.token, submitted)?)
     }
@@ -329,7 +345,7 @@ impl<'a> TokenChecker<'a> {
         subject: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let split = self.split(subject);
-        let otp_first = self.pins.mode() == OtpPinMode::Password;
+        let otp_first = self.uses_password();
         if !otp_first && !self.accepts_pin(cx, subject, &split)? {
             return Ok(CheckResult::Invalid);
         }
@@ -370,86 +386,6 @@ impl<'a> TokenChecker<'a> {
         })
     }
 
-    /// Checks the input as PIN plus OTP. If that fails and a transaction ID was sent, tries it as a challenge response.
-    fn check_otp_or_response(
-        &mut self,
-        cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
-    ) -> Result<CheckResult, Interruption> {
-        let result = self.authenticate(cx, subject)?;
-        if let CheckResult::Valid { proof, lengths, .. } = result {
-            let answered = self.open_challenges(cx, subject).into_iter().next();
-            return Ok(CheckResult::Valid { proof, lengths, answered });
-        }
-        if self.login.transaction.is_none() {
-            return Ok(result);
-        }
-        let answered = self.check_response(cx, subject)?;
-        Ok(if matches!(answered, CheckResult::Valid { .. }) { answered } else { result })
-    }
-
-    /// Checks a challenge response: the bare OTP or, for some token types, PIN plus OTP.
-    fn check_response(
-        &mut self,
-        cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
-    ) -> Result<CheckResult, Interruption> {
-        if let Some(challenge) = self.login.stateless_challenge {
-            let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(challenge))?;
-            return Ok(match verified {
-                Verification::Accepted(proof) => CheckResult::Valid { proof, lengths: None, answered: None },
-                Verification::Refused(_)
-                | Verification::Challenged(_)
-                | Verification::Declined { .. }
-                | Verification::Rejected { .. } => CheckResult::WrongAnswer,
-            });
-        }
-        let challenges = self.open_challenges(cx, subject);
-        let split = self.split(subject);
-        let has_pin = match subject.rules().profile().response_mode {
-            ResponseMode::WhileOpen => self.accepts_pin(cx, subject, &split)?,
-            ResponseMode::OptionalPin if !split.pin.is_empty() => {
-                if !self.accepts_pin(cx, subject, &split)? {
-                    return Ok(CheckResult::WrongAnswer);
-                }
-                true
-            }
-            ResponseMode::ByTransaction
-            | ResponseMode::Anytime
-            | ResponseMode::OptionalPin
-            | ResponseMode::OnPhone => false,
-        };
-        let otp = match self.login.transaction {
-            _ if has_pin => split.otp,
-            Some(_) if !challenges.is_empty() => self.login.submitted.expose(),
-            _ => return Ok(CheckResult::Invalid),
-        };
-        let by_transaction = self.login.transaction.is_some();
-        for found in challenges {
-            let (data, issued_at) = (&*found.record.data, found.record.created_at);
-            let answered = AnsweredChallenge { data, by_transaction, issued_at };
-            match self.verify(cx, subject, otp, Some(answered))? {
-                Verification::Accepted(proof) => {
-                    return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found.clone()) });
-                }
-                Verification::Challenged(challenge) => return Ok(CheckResult::Challenged(Some(challenge))),
-                Verification::Declined { reason } => {
-                    return Ok(CheckResult::Declined { answered: found.clone(), reason });
-                }
-                Verification::Refused(_) | Verification::Rejected { .. } => {}
-            }
-        }
-        if let Some(data) =
-            subject.rules().client_challenge(subject.otp_token(), self.login.options).filter(|_| has_pin)
-        {
-            let answered = AnsweredChallenge { data: &data, by_transaction: false, issued_at: cx.facts.now };
-            if let Verification::Accepted(proof) = self.verify(cx, subject, otp, Some(answered))? {
-                return Ok(CheckResult::Valid { proof, lengths: None, answered: None });
-            }
-        }
-        Ok(CheckResult::WrongAnswer)
-    }
-
     fn split(&self, subject: &CandidateToken<'_>) -> Split<'a> {
         let submitted: &'a str = self.login.submitted.expose();
         subject.rules().split(subject.otp_token(), self.pins.mode(), self.prepend_pin, submitted)
@@ -472,7 +408,7 @@ impl<'a> TokenChecker<'a> {
             usage: target.map_or(&subject.usage, |target| &target.usage),
             otp: otp.expose(),
             // Only upstream servers use this. They resolve users themselves, so send the login name as submitted.
-            login: self.login.auth.user.map(|user| (user.submitted_login.as_str(), user.realm.as_str())),
+            login: self.login.auth.user.map(|user| (user.upstream_login(), user.realm.as_str())),
             challenge,
             answer: None,
             now: cx.facts.now,
@@ -520,6 +456,12 @@ impl<'a> TokenChecker<'a> {
     ) -> Result<bool, Interruption> {
         if !subject.checks_pin() {
             return Ok(true);
+        }
+        if split.pin_only {
+            return self.is_pin_only(cx, subject);
+        }
+        if self.uses_password() && !self.login.form.allows_password(split.pin) {
+            return Ok(false);
         }
         if self.pins.accepts(cx, subject.serial, subject.token, split.pin)? {
             return Ok(true);

@@ -13,8 +13,10 @@ use super::check_request::Check;
 use super::token_ownership::Enrollment;
 use super::verdict::Verdict;
 use crate::context::Context;
+use crate::decide::challenge::is_probably_answer;
 use crate::decide::directory::user::{KnownUser, UserParams};
-use crate::decide::pin::{Split, store_pin, verify_password};
+use crate::decide::password::{self, AmbiguousInput, OtpFormat};
+use crate::decide::pin::{Split, store_pin};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
@@ -80,7 +82,8 @@ pub(crate) fn try_with_password(
         return Ok(None);
     }
     let hit = match unique_match(cx, &user.realm, check, OtpPinMode::TokenPin) {
-        Some(hit) if verify_password(cx, user, Some(&hit.pin))? => Some(hit),
+        Some(hit) if !check.form.allows_password(hit.pin.expose()) => None,
+        Some(hit) if password::verify(cx, user, hit.pin.expose())?.is_correct() => Some(hit),
         Some(_) => {
             cx.note("not assigned: wrong user password");
             None
@@ -93,6 +96,31 @@ pub(crate) fn try_with_password(
         false => Some(store_pin(cx, &hit.serial, hit.pin.expose(), false)?),
     };
     assign(cx, user, hit, pin)
+}
+
+/// Returns the password of a user without tokens if the request consists of just that, and not of a password plus a
+/// mistyped OTP for `autoassignment`. An answer that was entered separately is ignored.
+pub(super) fn verified_password<'c>(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    check: &'c Check,
+) -> Result<Option<&'c SecretText>, Stop> {
+    if let Some(entered) = check.form.password() {
+        return Ok(password::verify(cx, user, entered.expose())?.is_correct().then_some(entered));
+    }
+    let Some(submitted) = &check.pass else { return Ok(None) };
+    let mut formats = Vec::new();
+    if is_on(cx, &AUTOASSIGNMENT, PolicyTarget::user(user))? {
+        let is_assignable = |kind| is_identifiable_by_otp(kind) || kind == TokenType::Remote;
+        let tokens = unassigned_tokens(cx, &user.realm, check, is_assignable);
+        formats.extend(tokens.iter().filter_map(|(_, token)| OtpFormat::of(token)));
+        formats.dedup();
+    }
+    let text = submitted.expose();
+    let is_answer = is_probably_answer(cx, check.transaction_id.as_deref(), text);
+    let result =
+        password::verify_whole_input(cx, user, AmbiguousInput { text, formats: &formats, is_answer })?;
+    Ok(result.is_correct().then_some(submitted))
 }
 
 /// Returns true if a token of this type can be identified by its OTP.
@@ -180,7 +208,7 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
         let Some(usage) = usage_if_usable(cx, (&serial, &token)) else { continue };
         let owned = (&serial, &*token);
         let Some(question) =
-            autoassignment_query(owned, cx.facts.keyring, settings, &user.submitted_login, submitted)
+            autoassignment_query(owned, cx.facts.keyring, settings, user.upstream_login(), submitted)
         else {
             continue;
         };
@@ -193,12 +221,19 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
         }
         let (digits, prepends) = (token.digits, settings.prepends_pin());
         let parts = Split::by_mode(submitted.expose(), OtpPinMode::TokenPin, digits, prepends);
+        let has_otp = OtpFormat::any_fits(OtpFormat::of(&token).as_slice(), parts.otp);
+        if !check.form.allows_password(parts.pin) || (!has_otp && password::counts_failures(cx, &user.owner))
+        {
+            continue;
+        }
         let pin = SecretText::from(parts.pin);
         candidates.push((question, TokenMatch { serial, token, usage, proof: Proof::NO_COUNTER, pin }));
     }
+    // Only one password may be tried, and a long OTP also passes for a short one.
+    candidates.sort_by_key(|(_, hit)| hit.pin.expose().len());
     let mut claims = Vec::with_capacity(candidates.len());
     for (question, hit) in candidates {
-        if verify_password(cx, user, Some(&hit.pin))? {
+        if password::verify_part(cx, user, submitted.expose(), hit.pin.expose())?.is_correct() {
             claims.push((question, hit));
         }
     }

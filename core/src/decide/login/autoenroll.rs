@@ -5,6 +5,7 @@ mod device;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::append_audit_detail;
+use super::autoassign::verified_password;
 use super::check_request::Check;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::{UsedToken, Verdict};
@@ -17,7 +18,6 @@ use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::messages::compose::notification_provider;
 use crate::decide::messages::outbox::send_pin_email;
-use crate::decide::pin::verify_password;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::tokens::enroll::{new_draft, store};
 use crate::decide::tokens::enrollment_policies::{
@@ -53,10 +53,10 @@ pub(crate) fn try_with_password(
     {
         return Ok(Some(verdict));
     }
-    if !verify_password(cx, user, Some(password))? {
-        cx.note_failure(FailureReason::WrongPassword);
+    let Some(password) = verified_password(cx, user, check)? else {
+        cx.note_failure(account_status::password_failure(cx, Some(user)));
         return Ok(Some(Verdict::default()));
-    }
+    };
     if needs_device_setup(init.requested_type()?) {
         return device::begin(cx, user, &check.source, &init, password).map(Some);
     }

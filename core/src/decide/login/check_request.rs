@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::algo::chap::{ChapResponse, MsChapSession};
 use crate::decide::auth_context::LoginSource;
 use crate::decide::directory::user::UserParams;
-use crate::secret::SecretText;
+use crate::secret::{SecretText, constant_time_eq};
+use crate::user::Serial;
 
 /// `validate/check` and related endpoints: authenticates a user.
 #[derive(Clone, Debug, Default)]
@@ -13,6 +15,7 @@ pub struct Check {
     pub user: UserParams,
     /// The submitted credential. If absent, it is treated as incorrect.
     pub pass: Option<SecretText>,
+    pub form: CredentialForm,
     /// Restricts the check to this token, which must belong to the user. Without a user, `*` is a wildcard, but all
     /// matches must have the same owner.
     pub serial: Option<String>,
@@ -27,4 +30,40 @@ pub struct Check {
     /// `Idempotency-Key`: a retry with the same key gets the same reply.
     pub idempotency_key: Option<String>,
     pub source: LoginSource,
+}
+
+/// How the client sent the credential.
+#[derive(Clone, Debug, Default)]
+pub enum CredentialForm {
+    /// `pass` is the user's input.
+    #[default]
+    Plain,
+    /// `pass` was joined from two parts, so the PIN or password is known exactly.
+    Separate { password: SecretText },
+    /// There is no `pass`, only a hash of it.
+    Chap(Box<ChapResponse>),
+    /// `pass` was recovered from such a hash by trying the credentials of `tokens`.
+    Recovered { tokens: Vec<Serial>, session: Option<Box<MsChapSession>> },
+}
+
+impl CredentialForm {
+    /// Returns the password if the user entered it separately.
+    pub(crate) const fn password(&self) -> Option<&SecretText> {
+        if let Self::Separate { password } = self { Some(password) } else { None }
+    }
+
+    /// Returns false if `candidate` is known not to be what the user entered as the password.
+    pub(crate) fn allows_password(&self, candidate: &str) -> bool {
+        self.password()
+            .is_none_or(|entered| constant_time_eq(entered.expose().as_bytes(), candidate.as_bytes()))
+    }
+
+    /// CHAP has no second round trip in which the user could answer a challenge.
+    pub(crate) const fn allows_challenges(&self) -> bool {
+        matches!(self, Self::Plain | Self::Separate { .. })
+    }
+
+    pub(super) fn session(&self) -> Option<Box<MsChapSession>> {
+        if let Self::Recovered { session, .. } = self { session.clone() } else { None }
+    }
 }

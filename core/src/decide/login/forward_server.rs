@@ -8,7 +8,7 @@ use super::verdict::{LoginDetail, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::pin::has_encoding_errors;
+use crate::decide::password::has_encoding_errors;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decision::Stop;
 use crate::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
@@ -61,7 +61,7 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
     }
     let login = ForwardedLogin {
         // The upstream server resolves users itself, so send the login name as submitted.
-        user: user.submitted_login.clone(),
+        user: user.upstream_login().to_owned(),
         pass: pass.clone(),
         transaction: check.transaction_id.clone(),
         parameters: parameters(user, check),

@@ -240,6 +240,7 @@ fn from_record(stored: &ReplyV1) -> Verdict {
         offline: offline.and_then(|(serial, name, info)| {
             Some(OfflineData { serial, token_type: TokenType::find(&name)?.stored_name(), info })
         }),
+        ms_chap: None,
         wait: None,
         auth_info: auth_info
             .map(|all| all.iter().map(|(name, length)| (name.to_string(), *length)).collect()),

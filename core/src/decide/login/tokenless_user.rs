@@ -8,8 +8,8 @@ use super::verdict::Verdict;
 use super::{autoassign, autoenroll};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
+use crate::decide::directory::account_status::password_failure;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::pin::verify_password;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
@@ -34,11 +34,11 @@ pub(crate) fn decide_login(
     let bypass = if check.source.entry.is_login() { find_bypass(cx, user, ownership)? } else { None };
     match bypass {
         Some(OtpBypass::Setting) => return Ok(accept_with_detail(cx, "authenticated by PassOnUserNoToken")),
-        Some(OtpBypass::Passthru) if verify_password(cx, user, check.pass.as_ref())? => {
+        Some(OtpBypass::Passthru) if autoassign::verified_password(cx, user, check)?.is_some() => {
             return Ok(accept_with_detail(cx, "Authenticated against Resolver"));
         }
         Some(OtpBypass::Passthru) => {
-            cx.note_failure(FailureReason::WrongPassword);
+            cx.note_failure(password_failure(cx, Some(user)));
             return Ok(Verdict::default());
         }
         Some(OtpBypass::PassOnNoToken) => {

@@ -16,12 +16,12 @@ use self::by_serial::find_by_serial;
 use super::attempt::{LoginInput, accept_with_detail, check_if_decodable, trigger};
 use super::auth_cache::CacheSlot;
 use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
-pub use super::check_request::Check;
+pub use super::check_request::{Check, CredentialForm};
 use super::forward_server::try_forward;
 use super::idempotency::with_idempotency;
 use super::token_ownership::{Enrollment, TokenOwnership};
 pub use super::verdict::{UsedToken, Verdict};
-use super::{autoassign, tokenless_user};
+use super::{autoassign, credential, tokenless_user, unknown_user};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, CallingStation};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
@@ -30,7 +30,6 @@ use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
 use crate::record::TokenType;
-use crate::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
 use crate::user::{Owner, Serial, TransactionId};
 
@@ -45,6 +44,9 @@ pub struct SamlVerdict {
     /// resolver does not have the attribute at all.
     pub attributes: BTreeMap<&'static str, Option<String>>,
 }
+
+/// The default `push_wait` for a static challenge or `password,push`, whose clients cannot prompt a second time.
+const SINGLE_PROMPT_WAIT_SECONDS: i64 = 30;
 
 const SAML_ATTRIBUTES: [&str; 5] = ["surname", "mobile", "phone", "givenname", "email"];
 
@@ -100,12 +102,15 @@ impl Check {
         )?;
         login_user.record_login(cx);
         let mut verdict = Verdict::default();
-        if may_log_in(cx, &login_user)? {
-            verdict = match CacheSlot::find(cx, self, login_user.known())? {
-                Some(cached) => cached.get_or_check(cx, |cx| self.check(cx, &login_user.resolution))?,
-                None => self.check(cx, &login_user.resolution)?,
+        if may_log_in(cx, &login_user)?
+            && let Some(request) = credential::decode(cx, self, login_user.known())?
+        {
+            verdict = match CacheSlot::find(cx, &request, login_user.known())? {
+                Some(cached) => cached.get_or_check(cx, |cx| request.check(cx, &login_user.resolution))?,
+                None => request.check(cx, &login_user.resolution)?,
             };
             verdict = restrict_token(cx, &login_user, verdict)?;
+            verdict.ms_chap = request.form.session().filter(|_| verdict.accepted);
         }
         Ok((verdict, login_user))
     }
@@ -127,6 +132,7 @@ impl Check {
         submitted: &'a SecretText,
     ) -> LoginInput<'a> {
         LoginInput {
+            form: &self.form,
             auth_info: self.auth_info,
             transaction: self.transaction_id.as_deref(),
             options: &self.options,
@@ -153,18 +159,22 @@ impl Check {
     /// their clients can poll.
     pub(super) fn with_push_wait(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
         let is_login = self.pass.is_some() && non_empty(self.transaction_id.as_deref()).is_none();
-        let wait = if is_login { Self::push_wait_seconds(cx, &verdict)? } else { None };
+        let wait = if is_login { self.push_wait_seconds(cx, &verdict)? } else { None };
         Ok(Verdict { wait, ..verdict })
     }
 
-    fn push_wait_seconds(cx: &mut Context<'_>, verdict: &Verdict) -> Result<Option<u64>, Stop> {
+    fn push_wait_seconds(&self, cx: &mut Context<'_>, verdict: &Verdict) -> Result<Option<u64>, Stop> {
         let Some(token) = verdict.one_tap_challenge().and_then(|challenge| cx.view.token(&challenge.serial))
         else {
             return Ok(None);
         };
         let owner = resolve_owner(cx, &token)?;
         let target = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
-        let seconds = value(cx, &PUSH_WAIT, target)?.unwrap_or(0);
+        let seconds = match value(cx, &PUSH_WAIT, target)? {
+            Some(seconds) => seconds,
+            None if credential::parts(cx, self, owner.as_ref())?.is_some() => SINGLE_PROMPT_WAIT_SECONDS,
+            None => 0,
+        };
         Ok(u64::try_from(seconds).ok().filter(|seconds| *seconds > 0))
     }
 
@@ -173,12 +183,16 @@ impl Check {
         let user = match resolution {
             UserResolution::NoUser => None,
             UserResolution::Known(user) => Some(user),
-            UserResolution::Unknown(user) => return Ok(handle_unknown_user(cx, &self.user, user)),
+            UserResolution::Unknown(user) => return handle_unknown_user(cx, &self.user, user),
             UserResolution::Ambiguous(user) => {
                 cx.note(&Refusal::AmbiguousUser(user.login.clone()).to_string());
                 return Ok(Verdict::default());
             }
         };
+        if let (CredentialForm::Recovered { tokens, .. }, Some(submitted)) = (&self.form, &self.pass) {
+            let login = self.login_input(cx, user, submitted);
+            return check_if_decodable(cx, login, tokens);
+        }
         if let Some(user) = user {
             if let Some(verdict) = try_forward(cx, user, self)? {
                 return Ok(verdict);
@@ -283,7 +297,10 @@ impl Request for CheckSerial {
         self.0.audit_source(cx);
         let verdict = with_idempotency(cx, &self.0, "check_s", |cx| {
             let login_user = LoginUser::find(cx, &self.0.user)?;
-            let verdict = self.check(cx, &login_user.resolution)?;
+            let verdict = match credential::decode(cx, &self.0, login_user.known())? {
+                Some(request) => Self(request.into_owned()).check(cx, &login_user.resolution)?,
+                None => Verdict::default(),
+            };
             add_detail(cx, &login_user, verdict)
         })?;
         self.0.with_push_wait(cx, verdict)
@@ -340,14 +357,16 @@ fn only_token(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Optio
 
 /// Handles a user who was not found. `PassOnUserNotFound` does not apply if the request excluded some of the realm's
 /// resolvers, since the user may exist in one of those.
-fn handle_unknown_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Verdict {
-    let is_administrator = user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM);
-    let is_conclusive = !cx.resolver_unavailable && params.resolver().is_none();
-    if cx.view.configuration().settings.passes_unknown_users() && is_conclusive && !is_administrator {
-        return accept_with_detail(cx, "authenticated by PassOnUserNotFound");
+fn handle_unknown_user(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    user: &RequestUser,
+) -> Result<Verdict, Stop> {
+    if params.resolver().is_none() && unknown_user::is_accepted(cx, user)? {
+        return Ok(accept_with_detail(cx, "authenticated by PassOnUserNotFound"));
     }
     cx.note_failure(FailureReason::UnknownUser);
-    Verdict::default()
+    Ok(Verdict::default())
 }
 
 pub(super) fn filter_by_type(cx: &mut Context<'_>, serials: &mut Vec<Serial>, requested: Option<&str>) {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::offline::OfflineData;
+use crate::algo::chap::MsChapSession;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
@@ -28,6 +29,8 @@ pub struct Verdict {
     pub offline: Option<OfflineData>,
     /// Attribute names and values for a RADIUS Access-Accept.
     pub attributes: Vec<(String, String)>,
+    /// The proof and keys for an accepted MS-CHAPv2 login. Never stored.
+    pub ms_chap: Option<Box<MsChapSession>>,
     /// How long to hold the request for a push response, in seconds.
     pub wait: Option<u64>,
     pub detail: Option<LoginDetail>,

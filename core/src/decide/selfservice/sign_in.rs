@@ -1,17 +1,18 @@
 //! The first step of signing in: a password, or a passkey alone.
 
+use crate::account::AccountRestriction;
 pub use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account_status;
+use crate::decide::directory::account_status::{self, BlockReason};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, split_login};
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
 use crate::decide::login::validate::Check;
 use crate::decide::login::without_pin;
-use crate::decide::pin::verify_password;
+use crate::decide::password;
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
@@ -73,6 +74,30 @@ impl Request for SignIn {
     }
 }
 
+/// A [`SignIn`] that explains a failure if the password was correct but the directory rejected it.
+#[derive(Clone, Debug)]
+pub struct ExplainedSignIn(pub SignIn);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SignInFailure {
+    /// The cause must not be revealed.
+    Undisclosed,
+    Restricted(AccountRestriction),
+}
+
+impl Request for ExplainedSignIn {
+    type Reply = Result<(IssuedSession, SessionStage), SignInFailure>;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let session = self.0.decide(cx)?;
+        Ok(session.ok_or_else(|| {
+            account_status::reported_restriction(cx)
+                .filter(|restriction| restriction.implies_correct_password())
+                .map_or(SignInFailure::Undisclosed, SignInFailure::Restricted)
+        }))
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AuthLevel {
     AwaitingFactor,
@@ -98,13 +123,19 @@ impl SignInFields {
             cx.note_failure(FailureReason::UnknownUser);
             return Ok(None);
         };
-        if !account_status::allows(cx, &user)? {
+        if let Some(block_reason) = BlockReason::check_user(cx, &user)? {
+            if block_reason == BlockReason::Expired && entry == EntryPoint::Portal {
+                // The sign-in fails either way. The directory's answer decides whether the portal says why.
+                password::verify(cx, &user, self.password.expose())?;
+                cx.verified = None;
+            }
+            block_reason.record(cx);
             return Ok(None);
         }
         // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
         // which names exist, and anyone who can reach the portal could block the user's other logins.
-        if !verify_password(cx, &user, Some(&self.password))? {
-            cx.note_failure(FailureReason::WrongPassword);
+        if !password::verify(cx, &user, self.password.expose())?.is_correct() {
+            cx.note_failure(account_status::password_failure(cx, Some(&user)));
             return Ok(None);
         }
         // The login page needs this before the user is known, so it cannot vary by user.
@@ -144,17 +175,21 @@ impl SignInFields {
     /// address.
     fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
         let configuration = cx.view.configuration();
-        let find_realm = |name: &str| {
-            Some(RealmName::normalized(name)).filter(|name| configuration.realms.contains_key(name))
-        };
+        let find_realm = |name: &str| configuration.find_realm(name);
         let chosen =
             self.realm.as_deref().and_then(find_realm).or_else(|| configuration.settings.default_realm());
         let (login, suffix) = split_login(&self.login);
         cx.audit.user = self.login.as_str().into();
-        for (login, realm) in [(self.login.as_str(), chosen), (login, suffix.and_then(find_realm))] {
-            let Some(realm) = realm else { continue };
-            let params =
-                UserParams { user: login.to_owned(), realm: Some(realm.to_string()), res_conf: None };
+        let in_realm = |login: &str, realm: RealmName| UserParams {
+            realm: Some(realm.to_string()),
+            ..UserParams::login(login)
+        };
+        let qualified =
+            suffix.and_then(find_realm).map(|realm| match configuration.settings.split_at_sign() {
+                true => UserParams::login(&self.login),
+                false => in_realm(login, realm),
+            });
+        for params in chosen.map(|realm| in_realm(&self.login, realm)).into_iter().chain(qualified) {
             if let UserResolution::Known(user) = identify(cx, &params)? {
                 return Ok(Some(user));
             }

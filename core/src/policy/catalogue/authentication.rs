@@ -3,7 +3,7 @@
 use super::AllowedValues::{ListOf, OneOf, Within};
 use super::actions;
 use crate::policy::scope::Scope::Authentication;
-use crate::policy::value::{AuthCache, LockDuration, OtpPinMode, WordList};
+use crate::policy::value::{AuthCache, LockDuration, OtpPinMode, OtpSeparator, WordList};
 
 type Text = Box<str>;
 
@@ -12,6 +12,12 @@ actions! { DEFINITIONS in Authentication;
     /// nothing (2, `only_otp`), or anything (3, `ignore_pin`).
     OTPPIN: OtpPinMode = "otppin",
         OneOf(&["0", "1", "2", "3", "token_pin", "password", "only_otp", "ignore_pin"]);
+    /// A character, such as "," in quotes, after which users may append their OTP to the PIN or password, or request a
+    /// challenge with push, sms, email or phone.
+    OTP_SEPARATOR: OtpSeparator = "otp_separator";
+    /// Space-separated protocols that RADIUS clients may use besides PAP. They work only for HOTP and TOTP tokens with
+    /// no PIN or an encrypted one.
+    RADIUS_CHAP: WordList = "radius_chap", ListOf(&["chap", "mschapv2"]);
     /// Users without a token log in with their resolver password.
     PASSTHRU: bool = "passthru";
     /// Users without a token are accepted without any credential check.
@@ -64,7 +70,7 @@ actions! { MESSAGES in Authentication;
     SMS_PROVIDER: Text = "sms_provider";
     /// Send SMS to the user's number in the resolver instead of the number stored in the token.
     SMS_DYNAMIC_MOBILE_NUMBER: bool = "sms_dynamic_mobile_number";
-    /// The e-mail provider.
+    /// Space-separated e-mail providers, tried in order.
     EMAIL_PROVIDER: Text = "email_provider";
     /// Text of an e-mail, with the placeholders `<otp>`, `<serial>` and `${attribute}`.
     EMAILTEXT: Text = "emailtext";
@@ -72,7 +78,7 @@ actions! { MESSAGES in Authentication;
     EMAILSUBJECT: Text = "emailsubject";
     /// Send e-mail to the user's address in the resolver instead of the address stored in the token.
     DYNAMIC_EMAIL_ADDRESS: bool = "dynamic_email_address";
-    /// The voice provider.
+    /// Space-separated voice providers, tried in order.
     VOICE_PROVIDER: Text = "voice_provider";
     /// Text of a voice call, with the placeholder `{otp}`.
     VOICE_MESSAGE: Text = "voice_message";
@@ -80,7 +86,7 @@ actions! { MESSAGES in Authentication;
     VOICE_LANGUAGE: Text = "voice_language";
     /// Call the user's number in the resolver instead of the number stored in the token.
     VOICE_DYNAMIC_MOBILE_NUMBER: bool = "voice_dynamic_mobile_number";
-    /// The push provider.
+    /// Space-separated push providers, tried in order.
     PUSH_PROVIDER: Text = "push_provider";
 }
 

@@ -3,10 +3,13 @@
 
 mod administrators;
 mod challenges;
+mod chap;
+mod directory_lockout;
 mod limits;
 mod model;
 mod pairing;
 mod replay;
+mod separate_otp;
 mod waivers;
 
 use tessera_core::decide::auth_context::{CallingStation, LoginSource};
@@ -69,6 +72,12 @@ fn with_calling_station(check: Check, station: &str) -> Check {
     Check { source: LoginSource { station: CallingStation::new(station), ..LoginSource::default() }, ..check }
 }
 
+/// Encodes a password and an answer as an OpenVPN client with `static-challenge` does.
+fn static_challenge(password: &str, answer: &str) -> String {
+    let [password, answer] = [password, answer].map(|text| data_encoding::BASE64.encode(text.as_bytes()));
+    format!("SCRV1:{password}:{answer}")
+}
+
 /// Returns the id of the transaction that a check opened.
 #[track_caller]
 fn transaction(verdict: &Verdict) -> String {
@@ -103,6 +112,7 @@ impl Site {
                 state: check.transaction_id,
                 station: check.source.station.map(|station| station.as_str().to_owned()),
                 idempotency_key: check.idempotency_key,
+                ..RadiusLogin::default()
             }),
             EntryPoint::Portal | EntryPoint::Userservice | EntryPoint::Admin => {
                 panic!("{entry:?} is not a login entry point")

@@ -97,6 +97,7 @@ pub(super) fn read(call: &mut Call) -> Check {
         options: options(call),
         idempotency_key: None,
         source: source(call),
+        ..Check::default()
     }
 }
 

@@ -38,6 +38,7 @@ pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
         options: options(&call),
         idempotency_key,
         source: source(&call),
+        ..Check::default()
     });
     let qr = QrOptions::read(&call.params);
     Ok(match idempotency::run(&call, request, CheckSerial).await? {

@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
+use crate::decide::login::check_request::CredentialForm;
 use crate::decide::pin::otp_pin_mode;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
@@ -20,6 +21,7 @@ static NO_OPTIONS: BTreeMap<String, String> = BTreeMap::new();
 pub(crate) struct LoginInput<'a> {
     pub(crate) auth: AuthContext<'a>,
     pub(crate) submitted: &'a SecretText,
+    pub(crate) form: &'a CredentialForm,
     /// Whether to report the PIN and OTP lengths.
     pub(crate) auth_info: bool,
     pub(crate) transaction: Option<&'a str>,
@@ -37,6 +39,7 @@ impl<'a> LoginInput<'a> {
         Self {
             auth,
             submitted,
+            form: &CredentialForm::Plain,
             auth_info: false,
             transaction: None,
             options: &NO_OPTIONS,

@@ -30,7 +30,7 @@ impl TokenChecker<'_> {
         if self.has_valid_token() { Ok(()) } else { cx.ask_all(queries) }
     }
 
-    fn has_valid_token(&self) -> bool {
+    pub(super) fn has_valid_token(&self) -> bool {
         self.candidates.iter().any(|candidate| matches!(candidate.result, CheckResult::Valid { .. }))
     }
 }

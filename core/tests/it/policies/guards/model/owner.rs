@@ -24,9 +24,10 @@ pub(super) struct Owner {
 
 impl Owner {
     pub(super) fn act(&mut self, world: &mut World) {
-        match (world.below(8), self.pending.clone()) {
+        match (world.below(9), self.pending.clone()) {
             (0, _) => self.sign_in(world),
             (1, _) => self.admin_sign_in(world),
+            (8, _) if world.tokens.contains(&"H1") => self.log_in_with_code(world),
             (2, _) | (_, None) => self.log_in(world),
             (3..6, Some(PendingLogin::Login(.., challenge) | PendingLogin::Session(_, challenge))) => {
                 if world.site.approve_push(challenge.tokens()) {
@@ -41,7 +42,9 @@ impl Owner {
 
     fn log_in(&mut self, world: &mut World) {
         let entry = world.pick(&LOGIN_ENTRY_POINTS);
-        let check = world.with_random_source(request(&format!("hans@{}", world.home), world.secret));
+        let method = world.pick(&[None, None, Some("push"), Some("sms")]);
+        let pass = method.map_or(world.secret.to_owned(), |method| world.with_answer(world.secret, method));
+        let check = world.with_random_source(request(&format!("hans@{}", world.home), &pass));
         let verdict = world.site.log_in_at(entry, check.clone());
         world.log(format!(
             "owner logs in at {entry:?}: {:?}",
@@ -49,6 +52,22 @@ impl Owner {
         ));
         self.pending =
             verdict.challenge.map(|challenge| PendingLogin::Login(entry, Box::new(check), challenge));
+    }
+
+    /// Sends one code both with CHAP and as a separate answer, in either order.
+    fn log_in_with_code(&mut self, world: &mut World) {
+        let (user, code) = (format!("hans@{}", world.home), self.next_code());
+        for uses_chap in world.pick(&[[true, false], [false, true]]) {
+            let (accepted, form) = if uses_chap {
+                (world.site.chap(&user, &[world.secret, code].concat()), "CHAP")
+            } else {
+                let check = request(&user, &world.with_answer(world.secret, code));
+                let verdict = world.site.log_in_at(EntryPoint::Radius, check);
+                (verdict.accepted && verdict.token.is_some(), "a separate OTP")
+            };
+            world.success_kinds.extend(accepted.then(|| format!("the owner logs in with {form}")));
+            self.record_outcome(world, accepted, EntryPoint::Radius);
+        }
     }
 
     fn sign_in(&mut self, world: &mut World) {

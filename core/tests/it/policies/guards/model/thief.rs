@@ -19,12 +19,13 @@ pub(super) struct Thief {
 
 impl Thief {
     pub(super) fn act(&mut self, world: &mut World) {
-        match world.below(12) {
+        match world.below(13) {
             0..3 => self.begin(world),
             3..7 if !self.transactions.is_empty() => self.continue_login(world),
             7 | 8 if !self.sessions.is_empty() => self.use_session(world),
             9 => self.admin_sign_in(world),
             10 => self.use_same_name_account(world),
+            11 => self.log_in_with_chap(world),
             _ => self.sign_in(world),
         }
     }
@@ -44,11 +45,32 @@ impl Thief {
         } else {
             world.pick(&[world.secret, PASSWORD]).to_owned()
         };
+        let pass = match world.pick(&[
+            None,
+            None,
+            None,
+            None,
+            Some(""),
+            Some("push"),
+            Some("sms"),
+            Some("000000"),
+        ]) {
+            Some(answer) => world.with_answer(&pass, answer),
+            None => pass,
+        };
         let mut check = world.with_random_source(request(&format!("hans@{realm}"), &pass));
         check.user.res_conf =
             world.pick(&[None, None, None, Some("res1"), Some("mirror")]).map(str::to_owned);
         let entry = world.pick(&LOGIN_ENTRY_POINTS);
         self.send(world, entry, &check);
+    }
+
+    fn log_in_with_chap(&self, world: &mut World) {
+        let (realm, guess) = (world.pick(&REALMS), self.guess(world));
+        world.log(format!("thief sends {guess:?} to {realm} with CHAP"));
+        let accepted = world.site.chap(&format!("hans@{realm}"), &guess);
+        let may_own_token = world.autoenroll_realms.contains(&&*world.site.state.last_audit().realm);
+        world.require(!accepted || may_own_token, "the thief logs in with CHAP");
     }
 
     fn continue_login(&mut self, world: &mut World) {

@@ -70,6 +70,9 @@ impl World {
     }
 
     fn generate_tokens(&mut self) {
+        if self.below(2) == 0 {
+            self.policy("otp_pin_encrypt=1", "enrollment", "*");
+        }
         self.home = self.pick(&["office", "office", "wifi"]);
         self.tokens = self
             .pick::<&[&str]>(&[&["H1"], &["P1"], &["S1"], &["P1", "S1"], &["H1", "P1"], &["H1", "P1", "S1"]])
@@ -115,6 +118,9 @@ impl World {
         if self.below(4) > 0 {
             self.policy("challenge_response=*", "authentication", "*");
         }
+        if self.below(4) > 0 {
+            self.policy("otp_separator=',', radius_chap=chap", "authentication", "*");
+        }
         if self.below(8) == 0 {
             self.policy("setrealm=office", "authorization", "*");
         }
@@ -140,6 +146,11 @@ impl World {
         let client = self.pick(&["192.0.2.1", "192.0.2.1", "192.0.2.1", "198.51.100.7"]);
         self.site.from(client);
         with_calling_station(check, self.pick(&["", "", "", "laptop"]))
+    }
+
+    /// Combines a password and an answer, either as a static challenge or with a separator.
+    pub(super) fn with_answer(&mut self, password: &str, answer: &str) -> String {
+        self.pick(&[static_challenge(password, answer), format!("{password},{answer}")])
     }
 
     pub(super) fn below(&mut self, bound: u32) -> u32 {

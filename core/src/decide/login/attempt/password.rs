@@ -1,0 +1,81 @@
+//! Orders the checks of a login whose PIN is the resolver password, because only one password can be tried.
+//!
+//! At first, a password is checked only next to a valid OTP. If no token matches, the tokens that would respond to the
+//! password alone get a second turn.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::{Context, TokenChecker};
+use crate::decide::challenge;
+use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
+use crate::decision::Stop;
+use crate::policy::value::OtpPinMode;
+use crate::token::{LoginModes, forward};
+use crate::user::Serial;
+
+impl TokenChecker<'_> {
+    pub(super) fn uses_password(&self) -> bool {
+        self.pins.mode() == OtpPinMode::Password
+    }
+
+    pub(super) fn check_with_password(
+        &mut self,
+        cx: &mut Context<'_>,
+        serials: &[Serial],
+    ) -> Result<(), Stop> {
+        // Longest OTP first: a shorter one may match the end of it, which would add the other digits to the password.
+        let mut ordered: Vec<&Serial> = serials.iter().collect();
+        ordered.sort_by_cached_key(|serial| Reverse(cx.view.token(serial).map(|token| token.digits)));
+        self.awaiting_password = Some(BTreeSet::new());
+        for serial in ordered {
+            self.check_token(cx, serial)?;
+        }
+        self.check_upstream_tokens(cx)?;
+        let waiting = self.awaiting_password.take().unwrap_or_default();
+        if !waiting.is_empty()
+            && !self.has_valid_token()
+            && self.verify_whole_input(cx, serials)? != PasswordResult::NotAccepted
+        {
+            self.candidates.retain(|candidate| !waiting.contains(&candidate.serial));
+            for serial in &waiting {
+                self.check_token(cx, serial)?;
+            }
+        }
+        self.candidates
+            .sort_by_cached_key(|candidate| serials.iter().position(|serial| *serial == candidate.serial));
+        Ok(())
+    }
+
+    fn verify_whole_input(
+        &mut self,
+        cx: &mut Context<'_>,
+        serials: &[Serial],
+    ) -> Result<PasswordResult, Stop> {
+        let (user, text) = (self.login.auth.user, self.login.submitted.expose());
+        let Some(user) = user.filter(|_| self.login.form.allows_password(text)) else {
+            return Ok(PasswordResult::NotAccepted);
+        };
+        if self.login.form.password().is_some() {
+            return password::verify(cx, user, text);
+        }
+        let candidates = std::mem::take(&mut self.candidates);
+        let is_replay = self.find_replayed(cx, &candidates)?.is_some();
+        self.candidates = candidates;
+        if is_replay {
+            return Ok(PasswordResult::NotAccepted);
+        }
+        let formats: Vec<OtpFormat> =
+            serials.iter().filter_map(|serial| expected_format(cx, serial)).collect();
+        let is_answer = challenge::is_probably_answer(cx, self.login.transaction, text);
+        password::verify_whole_input(cx, user, AmbiguousInput { text, formats: &formats, is_answer })
+    }
+}
+
+/// Returns the format of the token's OTPs if the user may have one at hand, even if the token is locked.
+fn expected_format(cx: &mut Context<'_>, serial: &Serial) -> Option<OtpFormat> {
+    let token = cx.view.token(serial)?;
+    let token = forward::find(cx, &token).ok().flatten().map_or(token, |target| target.token);
+    let needs_challenge = token.token_type.rules().profile().modes == LoginModes::Challenge;
+    OtpFormat::of(&token).filter(|_| !needs_challenge || !challenge::all_for_token(cx, serial).is_empty())
+}

@@ -1,0 +1,128 @@
+//! Checks the response to a challenge.
+
+use super::{CandidateToken, CheckResult, Context, Interruption, TokenChecker};
+use crate::decide::challenge::StoredChallenge;
+use crate::decide::pin::Split;
+use crate::token::{AnsweredChallenge, ResponseMode, Verification};
+
+impl TokenChecker<'_> {
+    /// Checks the input as PIN plus OTP. If that fails and a transaction ID was sent, tries it as a challenge response.
+    pub(super) fn check_otp_or_response(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &mut CandidateToken<'_>,
+    ) -> Result<CheckResult, Interruption> {
+        let result = self.authenticate(cx, subject)?;
+        if let CheckResult::Valid { proof, lengths, .. } = result {
+            let answered = self.open_challenges(cx, subject).into_iter().next();
+            return Ok(CheckResult::Valid { proof, lengths, answered });
+        }
+        if self.login.transaction.is_none() {
+            return Ok(result);
+        }
+        let answered = self.check_response(cx, subject)?;
+        Ok(if matches!(answered, CheckResult::Valid { .. }) { answered } else { result })
+    }
+
+    /// Checks a challenge response: the bare OTP or, for some token types, PIN plus OTP.
+    pub(super) fn check_response(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &mut CandidateToken<'_>,
+    ) -> Result<CheckResult, Interruption> {
+        if let Some(challenge) = self.login.stateless_challenge {
+            let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(challenge))?;
+            return Ok(match verified {
+                Verification::Accepted(proof) => CheckResult::Valid { proof, lengths: None, answered: None },
+                Verification::Refused(_)
+                | Verification::Challenged(_)
+                | Verification::Declined { .. }
+                | Verification::Rejected { .. } => CheckResult::WrongAnswer,
+            });
+        }
+        let challenges = self.open_challenges(cx, subject);
+        let split = self.split(subject);
+        let has_pin = match subject.rules().profile().response_mode {
+            ResponseMode::WhileOpen => self.accepts_response_pin(cx, subject, &split, &challenges)?,
+            ResponseMode::OptionalPin if !split.pin.is_empty() => {
+                if !self.accepts_response_pin(cx, subject, &split, &challenges)? {
+                    return Ok(CheckResult::WrongAnswer);
+                }
+                true
+            }
+            ResponseMode::ByTransaction
+            | ResponseMode::Anytime
+            | ResponseMode::OptionalPin
+            | ResponseMode::OnPhone => false,
+        };
+        let otp = match self.login.transaction {
+            _ if has_pin => split.otp,
+            Some(_) if !challenges.is_empty() => self.login.submitted.expose(),
+            _ => return Ok(CheckResult::Invalid),
+        };
+        let by_transaction = self.login.transaction.is_some();
+        for found in challenges {
+            let (data, issued_at) = (&*found.record.data, found.record.created_at);
+            let answered = AnsweredChallenge { data, by_transaction, issued_at };
+            match self.verify(cx, subject, otp, Some(answered))? {
+                Verification::Accepted(proof) => {
+                    return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found.clone()) });
+                }
+                Verification::Challenged(challenge) => return Ok(CheckResult::Challenged(Some(challenge))),
+                Verification::Declined { reason } => {
+                    return Ok(CheckResult::Declined { answered: found.clone(), reason });
+                }
+                Verification::Refused(_) | Verification::Rejected { .. } => {}
+            }
+        }
+        if let Some(data) =
+            subject.rules().client_challenge(subject.otp_token(), self.login.options).filter(|_| has_pin)
+        {
+            let answered = AnsweredChallenge { data: &data, by_transaction: false, issued_at: cx.facts.now };
+            if let Verification::Accepted(proof) = self.verify(cx, subject, otp, Some(answered))? {
+                return Ok(CheckResult::Valid { proof, lengths: None, answered: None });
+            }
+        }
+        Ok(CheckResult::WrongAnswer)
+    }
+
+    /// Checks the PIN that accompanies a response. A resolver password is checked only if the response is right,
+    /// because the input may not contain a password at all.
+    fn accepts_response_pin(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &mut CandidateToken<'_>,
+        split: &Split<'_>,
+        challenges: &[StoredChallenge],
+    ) -> Result<bool, Interruption> {
+        if self.uses_password() && !self.answers_any(cx, subject, split.otp, challenges)? {
+            return Ok(false);
+        }
+        self.accepts_pin(cx, subject, split)
+    }
+
+    /// Returns true if `otp` is the right response to one of the challenges, or to one that the client supplied.
+    fn answers_any(
+        &self,
+        cx: &mut Context<'_>,
+        subject: &mut CandidateToken<'_>,
+        otp: &str,
+        challenges: &[StoredChallenge],
+    ) -> Result<bool, Interruption> {
+        let (by_transaction, now) = (self.login.transaction.is_some(), cx.facts.now);
+        let stored = challenges.iter().map(|found| AnsweredChallenge {
+            data: &found.record.data,
+            by_transaction,
+            issued_at: found.record.created_at,
+        });
+        let supplied = subject.rules().client_challenge(subject.otp_token(), self.login.options);
+        let supplied =
+            supplied.as_deref().map(|data| AnsweredChallenge { data, by_transaction: false, issued_at: now });
+        for answered in stored.chain(supplied) {
+            if matches!(self.verify(cx, subject, otp, Some(answered))?, Verification::Accepted(_)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,130 @@
+//! Converts the other forms of a credential to PIN plus OTP: OpenVPN's static challenge, `password,123456`, and CHAP.
+
+use std::borrow::Cow;
+
+use data_encoding::BASE64;
+use encoding_rs::WINDOWS_1252;
+use zeroize::Zeroizing;
+
+use super::chap;
+use super::check_request::{Check, CredentialForm};
+use super::without_pin::effective_token;
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
+use crate::decide::password::OtpFormat;
+use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decision::Stop;
+use crate::policy::catalogue::authentication::OTP_SEPARATOR;
+use crate::policy::value::OtpSeparator;
+use crate::record::TokenType;
+use crate::secret::SecretText;
+
+/// The words that request a challenge from one type of token.
+const METHODS: [(&str, TokenType); 4] = [
+    ("push", TokenType::Push),
+    ("sms", TokenType::Sms),
+    ("email", TokenType::Email),
+    ("phone", TokenType::Voice),
+];
+
+/// sshd overwrites the input with repetitions of this if the account may not log in to the host.
+const SSHD_DUMMY: &[u8] = b"\x08\n\r\x7fINCORRECT";
+
+/// A credential whose two parts the user entered separately.
+pub(super) struct Parts {
+    password: SecretText,
+    /// An OTP, one of the [`METHODS`], or nothing.
+    answer: SecretText,
+}
+
+/// Returns the request with its credential as PIN plus OTP. Returns `None`, and audits the reason, if the request must
+/// be rejected without counting a failure.
+pub(super) fn decode<'c>(
+    cx: &mut Context<'_>,
+    check: &'c Check,
+    user: Option<&KnownUser>,
+) -> Result<Option<Cow<'c, Check>>, Stop> {
+    if let CredentialForm::Chap(response) = &check.form {
+        return Ok(chap::decode(cx, check, user, response)?.map(Cow::Owned));
+    }
+    if check.pass.as_ref().is_some_and(|pass| is_sshd_dummy(pass.expose())) {
+        cx.note("sshd replaced the input, because the account may not log in to that host");
+        cx.note_failure(FailureReason::UnreadableInput);
+        return Ok(None);
+    }
+    let Some(Parts { password, answer }) = parts(cx, check, user)? else {
+        return Ok(Some(Cow::Borrowed(check)));
+    };
+    let method = find_method(answer.expose());
+    let mut pieces = [password.expose(), if method.is_some() { "" } else { answer.expose() }];
+    if !cx.view.configuration().settings.prepends_pin() {
+        pieces.reverse();
+    }
+    let pass = Some(SecretText::new(pieces.concat()));
+    // The user's choice must not lift a restriction that the client has set.
+    let token_type =
+        non_empty(check.token_type.as_deref()).or(method.map(TokenType::name)).map(str::to_owned);
+    Ok(Some(Cow::Owned(Check {
+        pass,
+        token_type,
+        form: CredentialForm::Separate { password },
+        ..check.clone()
+    })))
+}
+
+/// Splits a static challenge, or input that uses the separator of the user's policy.
+pub(super) fn parts(
+    cx: &mut Context<'_>,
+    check: &Check,
+    user: Option<&KnownUser>,
+) -> Result<Option<Parts>, Stop> {
+    let Some(text) = check.pass.as_ref().map(SecretText::expose) else { return Ok(None) };
+    if let Some(parts) = parse_static_challenge(text) {
+        return Ok(Some(parts));
+    }
+    let Some(user) = user else { return Ok(None) };
+    let Some(OtpSeparator(Some(separator))) = value(cx, &OTP_SEPARATOR, PolicyTarget::user(user))? else {
+        return Ok(None);
+    };
+    let Some((password, answer)) = text.rsplit_once(separator) else { return Ok(None) };
+    let answer = answer.trim();
+    // Otherwise the separator is just a character of the password.
+    let is_answer = find_method(answer).is_some() || OtpFormat::any_fits(&otp_formats(cx, user), answer);
+    Ok(is_answer.then(|| Parts { password: password.into(), answer: answer.into() }))
+}
+
+/// Parses `SCRV1:<password>:<answer>`, whose fields are in base64.
+fn parse_static_challenge(text: &str) -> Option<Parts> {
+    let decode = |field: &str| {
+        let bytes = Zeroizing::new(BASE64.decode(field.as_bytes()).ok()?);
+        let text = str::from_utf8(&bytes)
+            .map_or_else(|_| WINDOWS_1252.decode_without_bom_handling(&bytes).0, Cow::Borrowed);
+        Some(SecretText::new(text.into_owned()))
+    };
+    let (password, answer) = text.strip_prefix("SCRV1:")?.split_once(':')?;
+    Some(Parts { password: decode(password)?, answer: decode(answer)?.expose().trim().into() })
+}
+
+fn find_method(word: &str) -> Option<TokenType> {
+    METHODS.into_iter().find_map(|(name, token_type)| name.eq_ignore_ascii_case(word).then_some(token_type))
+}
+
+/// Returns the formats of the user's OTPs. A user without tokens may have one that is unassigned or on another server.
+fn otp_formats(cx: &mut Context<'_>, user: &KnownUser) -> Vec<OtpFormat> {
+    let serials = tokens_of(cx, user);
+    let mut formats: Vec<OtpFormat> = serials
+        .iter()
+        .filter_map(|serial| {
+            cx.view.token(serial).and_then(|token| OtpFormat::of(&effective_token(cx, &token)))
+        })
+        .collect();
+    if formats.is_empty() {
+        formats.extend(OtpFormat::COMMON);
+    }
+    formats
+}
+
+fn is_sshd_dummy(text: &str) -> bool {
+    !text.is_empty() && text.as_bytes().chunks(SSHD_DUMMY.len()).all(|chunk| SSHD_DUMMY.starts_with(chunk))
+}

@@ -1,0 +1,208 @@
+//! Checks resolver passwords without locking the user's directory account.
+//!
+//! Directories count failed binds, so a request sends at most one password per LDAP user. Callers therefore try the
+//! best-founded candidate first: a valid OTP shows where the password ends. Without one, the input may be a password
+//! or a password plus a mistyped OTP, and [`verify_whole_input`] chooses with the help of [`hints`].
+//!
+//! Hints only select the text to send. A password is accepted only if the resolver accepts it.
+
+mod hints;
+mod otp_format;
+
+use self::hints::Hints;
+pub(crate) use self::otp_format::OtpFormat;
+use self::otp_format::{PasswordPart, split_by_format, splits};
+use crate::context::Context;
+use crate::decide::directory::user::{KnownUser, resolver_ref};
+use crate::decision::Stop;
+use crate::facts::{Answer, Question};
+use crate::record::ResolverKind;
+use crate::secret::SecretText;
+use crate::user::Owner;
+use crate::user_input::is_garbled;
+
+/// A known password followed by fewer characters than this is taken for a new password.
+const EXTRA_CHARS_MIN: usize = 3;
+
+const ENCODING_ERROR_MESSAGE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
+
+/// Returns true if an encoding error corrupted the input, and notes that in the audit row.
+///
+/// Such input is never checked or forwarded, because each attempt would count as a wrong password and could lock a
+/// token or an account.
+pub(crate) fn has_encoding_errors(cx: &mut Context<'_>, submitted: &str) -> bool {
+    let is_undecodable = is_garbled(submitted);
+    if is_undecodable && !cx.audit.info.contains(ENCODING_ERROR_MESSAGE) {
+        cx.note(ENCODING_ERROR_MESSAGE);
+    }
+    is_undecodable
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PasswordResult {
+    Correct,
+    /// The password is wrong, or it was not sent to the resolver.
+    NotAccepted,
+    Unavailable,
+}
+
+impl PasswordResult {
+    pub(crate) const fn is_correct(self) -> bool {
+        matches!(self, Self::Correct)
+    }
+}
+
+/// Input that may be just the user's password.
+#[derive(Clone, Copy)]
+pub(crate) struct AmbiguousInput<'a> {
+    pub(crate) text: &'a str,
+    /// The kinds of OTP that the user might have added.
+    pub(crate) formats: &'a [OtpFormat],
+    /// Whether the input is probably the answer to a challenge.
+    pub(crate) is_answer: bool,
+}
+
+/// Verifies text that is known to be meant as the password.
+pub(crate) fn verify(cx: &mut Context<'_>, user: &KnownUser, password: &str) -> Result<PasswordResult, Stop> {
+    let Some(question) = question(cx, &user.owner, password) else { return Ok(PasswordResult::NotAccepted) };
+    let is_unavailable = cx.ask(question.clone())?.resolver_failure().is_some();
+    if !cx.ask_bool(question)? {
+        return Ok(if is_unavailable { PasswordResult::Unavailable } else { PasswordResult::NotAccepted });
+    }
+    if let Some(mut hints) = load_hints(cx, user) {
+        hints.record_login(password)?;
+        hints.store(cx);
+    }
+    Ok(PasswordResult::Correct)
+}
+
+/// Checks whether the entire input is the password, unless it is more likely to contain an OTP.
+///
+/// If it is, the part without the OTP is checked instead. A user whose password only looks that way sends the same
+/// input again, and it is checked in full once that part has proved wrong.
+pub(crate) fn verify_whole_input(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    input: AmbiguousInput<'_>,
+) -> Result<PasswordResult, Stop> {
+    let text = input.text;
+    let hints = load_hints(cx, user);
+    let is_known = hints.as_ref().map_or(Ok(false), |hints| hints.is_accepted(text))?;
+    if is_known || !counts_failures(cx, &user.owner) {
+        return verify(cx, user, text);
+    }
+    if input.is_answer {
+        return Ok(PasswordResult::NotAccepted);
+    }
+    let Some(mut hints) = hints else { return verify(cx, user, text) };
+    let password_first = cx.view.configuration().settings.prepends_pin();
+    let by_format = split_by_format(text, input.formats, password_first);
+    let Some(part) = split_by_hint(&hints, text, password_first)?.or(by_format) else {
+        return verify(cx, user, text);
+    };
+    let is_repeat = hints.record_input(text)?;
+    let is_part_wrong = part.text.is_empty() || hints.is_rejected(part.text)?;
+    // A new password may extend the old one, which Active Directory still accepts for an hour. So the part's success
+    // settles the question only if the rest looks like an OTP.
+    if is_repeat && (is_part_wrong || by_format.is_none()) && !hints.is_rejected(text)? {
+        probe(cx, user, &mut hints, text)?;
+        hints.store(cx);
+        return verify(cx, user, text);
+    }
+    if !is_part_wrong && (part.is_likely || is_repeat) {
+        probe(cx, user, &mut hints, part.text)?;
+    }
+    hints.store(cx);
+    cx.note("the input was not tried as a password, because it may include an OTP");
+    Ok(PasswordResult::NotAccepted)
+}
+
+/// Verifies `part` of `input`, which may not be what the user meant as the password. A part that was recently wrong is
+/// skipped, so that the user's next attempt can be read differently.
+pub(crate) fn verify_part(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    input: &str,
+    part: &str,
+) -> Result<PasswordResult, Stop> {
+    if let Some(mut hints) = load_hints(cx, user)
+        && !hints.is_accepted(part)?
+    {
+        if hints.is_accepted(input)? || hints.is_rejected(part)? {
+            return Ok(PasswordResult::NotAccepted);
+        }
+        probe(cx, user, &mut hints, part)?;
+        hints.store(cx);
+    }
+    verify(cx, user, part)
+}
+
+/// Verifies the text next to a valid OTP. Users who put a space or comma between the two do so at every attempt, so
+/// such text is not sent again after it has failed.
+pub(crate) fn verify_next_to_otp(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    text: &str,
+) -> Result<PasswordResult, Stop> {
+    if text.trim_matches([' ', ',']) == text {
+        verify(cx, user, text)
+    } else {
+        verify_part(cx, user, text, text)
+    }
+}
+
+/// Returns true if the user's resolver may lock accounts after wrong passwords.
+pub(crate) fn counts_failures(cx: &mut Context<'_>, owner: &Owner) -> bool {
+    resolver_ref(cx, &owner.resolver).is_some_and(|resolver| resolver.definition.kind == ResolverKind::Ldap)
+}
+
+fn load_hints<'a>(cx: &mut Context<'a>, user: &KnownUser) -> Option<Hints<'a>> {
+    if counts_failures(cx, &user.owner) { Hints::load(cx, &user.owner) } else { None }
+}
+
+/// Finds the last accepted password at the start of `text`, or at its end if the OTP comes first.
+fn split_by_hint<'t>(
+    hints: &Hints<'_>,
+    text: &'t str,
+    password_first: bool,
+) -> Result<Option<PasswordPart<'t>>, Stop> {
+    for (_, rest) in splits(text, password_first).into_iter().skip(EXTRA_CHARS_MIN - 1) {
+        if hints.is_accepted(rest)? {
+            return Ok(Some(PasswordPart { text: rest, is_likely: true }));
+        }
+    }
+    Ok(None)
+}
+
+/// Checks a candidate and records the result in the hints. This does not authenticate the user.
+fn probe(cx: &mut Context<'_>, user: &KnownUser, hints: &mut Hints<'_>, candidate: &str) -> Result<(), Stop> {
+    let Some(question) = question(cx, &user.owner, candidate) else { return Ok(()) };
+    // An outage or a locked account says nothing about the candidate.
+    if let Answer::Verdict(is_correct) = cx.ask(question)? {
+        hints.record_result(candidate, *is_correct)?;
+    }
+    Ok(())
+}
+
+/// Returns the question that checks `password`, or `None` if it must not be sent.
+fn question(cx: &mut Context<'_>, owner: &Owner, password: &str) -> Option<Question> {
+    // Directories treat an empty password as an anonymous bind.
+    if password.is_empty() || has_encoding_errors(cx, password) {
+        return None;
+    }
+    let (resolver, password) = (resolver_ref(cx, &owner.resolver)?, SecretText::from(password));
+    let mut is_settled = false;
+    // The answers outlive a conflict, so the limit also holds when the request is decided again.
+    for (asked, answer) in cx.facts.answers {
+        if let Question::CheckPassword { resolver: queried, user_id, password: sent } = asked
+            && queried.spec == resolver.spec
+            && *user_id == owner.user_id
+        {
+            if *sent == password {
+                return Some(asked.clone());
+            }
+            is_settled |= resolver.definition.kind == ResolverKind::Ldap || *answer == Answer::Verdict(true);
+        }
+    }
+    (!is_settled).then(|| Question::CheckPassword { resolver, user_id: owner.user_id.clone(), password })
+}

@@ -1,0 +1,111 @@
+//! Remembers just enough about a user's password to find it in their next input.
+//!
+//! A tag is a keyed hash of a text's length plus eight bits of a keyed hash of the text. It is useless without the
+//! cluster key. Even with the key it cannot confirm a guess: one in 256 texts of the right length matches.
+
+use std::sync::Arc;
+
+use zeroize::Zeroizing;
+
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::record::{Key, PasswordHintV1, PasswordTag, Record};
+use crate::secret::{Keyring, SealError};
+use crate::time::UnixMillis;
+use crate::user::Owner;
+
+/// How long the tag of an accepted password is kept. A login renews it after half that time.
+const ACCEPTED_SECONDS: u64 = 360 * 86_400;
+/// How long failed attempts are remembered, counted from the first.
+const ATTEMPTS_SECONDS: u64 = 15 * 60;
+const REJECTED_MAX: usize = 4;
+
+pub(super) struct Hints<'a> {
+    owner: Arc<str>,
+    keyring: &'a Keyring,
+    now: UnixMillis,
+    stored: Arc<PasswordHintV1>,
+    current: PasswordHintV1,
+}
+
+impl<'a> Hints<'a> {
+    /// Returns `None` if some members of the cluster cannot read the record yet.
+    pub(super) fn load(cx: &mut Context<'a>, owner: &Owner) -> Option<Self> {
+        if format_level(cx) < GUARDS_LEVEL {
+            return None;
+        }
+        let (owner, now) = (owner.key_text(), cx.facts.now);
+        let stored = match cx.view.get(&Key::PasswordHint(owner.clone())) {
+            Some(Record::PasswordHint(stored)) if now < stored.expires_at => stored,
+            _ => Arc::default(),
+        };
+        let current = PasswordHintV1::clone(&stored);
+        let mut hints = Self { owner, keyring: cx.facts.keyring, now, stored, current };
+        if hints.current.attempts_expire_at.is_some_and(|end| end <= now) {
+            hints.clear_attempts();
+        }
+        Some(hints)
+    }
+
+    /// Writes the record if it has changed. A typical login changes nothing.
+    pub(super) fn store(self, cx: &mut Context<'_>) {
+        if self.current != *self.stored {
+            cx.view.put(Key::PasswordHint(self.owner), Record::PasswordHint(Arc::new(self.current)));
+        }
+    }
+
+    pub(super) fn is_accepted(&self, text: &str) -> Result<bool, SealError> {
+        self.current.accepted.map_or(Ok(false), |accepted| Ok(accepted == self.tag(text)?))
+    }
+
+    pub(super) fn is_rejected(&self, text: &str) -> Result<bool, SealError> {
+        Ok(self.current.rejected.contains(&self.tag(text)?))
+    }
+
+    /// Records an ambiguous input. Returns true if it repeats the previous one.
+    pub(super) fn record_input(&mut self, text: &str) -> Result<bool, SealError> {
+        let tag = self.tag(text)?;
+        self.start_attempts();
+        Ok(self.current.last_input.replace(tag) == Some(tag))
+    }
+
+    /// Records the resolver's answer for a candidate.
+    pub(super) fn record_result(&mut self, candidate: &str, is_correct: bool) -> Result<(), SealError> {
+        let tag = self.tag(candidate)?;
+        if is_correct {
+            self.current.accepted = Some(tag);
+            if self.current.expires_at < self.now.plus_seconds(ACCEPTED_SECONDS / 2) {
+                self.current.expires_at = self.now.plus_seconds(ACCEPTED_SECONDS);
+            }
+        } else {
+            self.start_attempts();
+            self.current.rejected.insert(0, tag);
+            self.current.rejected.truncate(REJECTED_MAX);
+        }
+        Ok(())
+    }
+
+    /// Records the password that authenticated the user, and forgets the attempts that led up to it.
+    pub(super) fn record_login(&mut self, password: &str) -> Result<(), SealError> {
+        self.clear_attempts();
+        self.record_result(password, true)
+    }
+
+    fn start_attempts(&mut self) {
+        let end = *self.current.attempts_expire_at.get_or_insert(self.now.plus_seconds(ATTEMPTS_SECONDS));
+        self.current.expires_at = self.current.expires_at.max(end);
+    }
+
+    fn clear_attempts(&mut self) {
+        self.current.rejected.clear();
+        self.current.last_input = None;
+        self.current.attempts_expire_at = None;
+    }
+
+    fn tag(&self, text: &str) -> Result<PasswordTag, SealError> {
+        let prefix = format!("password hint\0{}\0{}\0", self.owner, text.len());
+        let [high, low, ..] = self.keyring.fingerprint(prefix.as_bytes())?;
+        let [.., content] =
+            self.keyring.fingerprint(Zeroizing::new([prefix.as_str(), text].concat()).as_bytes())?;
+        Ok([high, low, content])
+    }
+}

@@ -1,0 +1,114 @@
+//! Recognizes text that looks like an OTP. This never involves a token's secret, so it reveals nothing about valid OTPs.
+
+use crate::record::{TokenType, TokenV1};
+
+/// The maximum number of characters to consider as an OTP. A Yubikey's has at most 64.
+const OTP_CHARS_MAX: usize = 72;
+/// Longer OTPs from a remote server are not assumed to be numeric.
+const NUMERIC_CHARS_MAX: usize = 10;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Alphabet {
+    Digits,
+    Hex,
+    Letters,
+    Any,
+}
+
+/// The length and alphabet of a token's OTPs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct OtpFormat {
+    length: usize,
+    alphabet: Alphabet,
+}
+
+impl OtpFormat {
+    /// The formats to assume if the user's token is not known.
+    pub(crate) const COMMON: [Self; 2] =
+        [Self { length: 6, alphabet: Alphabet::Digits }, Self { length: 8, alphabet: Alphabet::Digits }];
+
+    /// Returns `None` if the token has no OTP that users type together with their password.
+    pub(crate) fn of(token: &TokenV1) -> Option<Self> {
+        let length = usize::try_from(token.digits).ok()?;
+        let alphabet = match token.token_type {
+            TokenType::Remote | TokenType::Radius if length > NUMERIC_CHARS_MAX => Alphabet::Any,
+            TokenType::Hmac
+            | TokenType::Totp
+            | TokenType::Dpw
+            | TokenType::Tan
+            | TokenType::Ocra2
+            | TokenType::Sms
+            | TokenType::Email
+            | TokenType::Voice
+            | TokenType::Remote
+            | TokenType::Radius => Alphabet::Digits,
+            TokenType::Motp => Alphabet::Hex,
+            TokenType::Yubikey | TokenType::Yubico => Alphabet::Letters,
+            TokenType::Pw => Alphabet::Any,
+            TokenType::Spass
+            | TokenType::Forward
+            | TokenType::Fido2
+            | TokenType::U2f
+            | TokenType::Qr
+            | TokenType::Push => return None,
+        };
+        Some(Self { length, alphabet })
+    }
+
+    /// Returns true if `text` has one of the formats, or is one character short of the shortest.
+    pub(crate) fn any_fits(formats: &[Self], text: &str) -> bool {
+        let chars = || text.chars().filter(|c| !c.is_whitespace());
+        let count = chars().count();
+        let lengths =
+            || formats.iter().filter(|format| chars().all(|c| format.allows(c))).map(|format| format.length);
+        count > 0 && (lengths().any(|length| length == count) || lengths().min() == Some(count + 1))
+    }
+
+    const fn allows(self, c: char) -> bool {
+        match self.alphabet {
+            Alphabet::Digits => c.is_ascii_digit(),
+            Alphabet::Hex => c.is_ascii_hexdigit(),
+            Alphabet::Letters => c.is_ascii_alphabetic(),
+            Alphabet::Any => true,
+        }
+    }
+}
+
+/// The part of an input that would be the password if the rest were an OTP.
+#[derive(Clone, Copy)]
+pub(super) struct PasswordPart<'t> {
+    pub(super) text: &'t str,
+    /// False if the OTP could just as well start at another position.
+    pub(super) is_likely: bool,
+}
+
+/// Removes one character after another from the OTP's end of `text`. Returns each with the text that remains.
+pub(super) fn splits(text: &str, password_first: bool) -> Vec<(char, &str)> {
+    let mut chars = text.chars();
+    let remove = || {
+        let removed = if password_first { chars.next_back() } else { chars.next() }?;
+        Some((removed, chars.as_str()))
+    };
+    std::iter::from_fn(remove).take(OTP_CHARS_MAX).collect()
+}
+
+/// Strips what looks like an OTP, which may lack one character. Returns `None` if nothing does.
+pub(super) fn split_by_format<'t>(
+    text: &'t str,
+    formats: &[OtpFormat],
+    password_first: bool,
+) -> Option<PasswordPart<'t>> {
+    let mut splits = splits(text, password_first);
+    splits.retain(|(removed, _)| !removed.is_whitespace());
+    let mut readings = Vec::new();
+    for format in formats.iter().filter(|format| format.alphabet != Alphabet::Any) {
+        let run = splits.iter().take_while(|(removed, _)| format.allows(*removed)).count();
+        if run + 1 >= format.length {
+            readings.push((run, format.length));
+        }
+    }
+    let is_likely = readings.iter().all(|(run, length)| run <= length);
+    let (run, length) = readings.into_iter().min_by_key(|(run, length)| (run != length, *length))?;
+    let &(_, text) = splits.get(run.min(length).checked_sub(1)?)?;
+    Some(PasswordPart { text, is_likely })
+}
