@@ -172,8 +172,9 @@ impl Requirements<'_> {
         if client_data.len() > BYTES_MAX {
             return Err(WebauthnError::ClientData);
         }
-        let sent: ClientData<'_> =
-            serde_json::from_slice(client_data).map_err(|_| WebauthnError::ClientData)?;
+        // The specification's "UTF-8 decode" strips a byte order mark. The signature still covers it.
+        let json = client_data.strip_prefix("\u{feff}".as_bytes()).unwrap_or(client_data);
+        let sent: ClientData<'_> = serde_json::from_slice(json).map_err(|_| WebauthnError::ClientData)?;
         if sent.purpose != purpose {
             return Err(WebauthnError::WrongOperation);
         }
@@ -255,25 +256,25 @@ impl<'a> Attestation<'a> {
         }
         let mut reader = Reader::new(object);
         let (mut format, mut certificate, mut authenticator_data) = (None, None, None);
-        for _ in 0..reader.map()? {
-            let Item::Text(name) = reader.item()? else { return Err(WebauthnError::MalformedData) };
+        reader.entries(|name, reader| {
             match name {
                 "fmt" => {
-                    let Item::Text(text) = reader.item()? else { return Err(WebauthnError::MalformedData) };
+                    let Item::Text(text) = reader.item()? else { return Err(Malformed) };
                     format = Some(text);
                 }
                 "authData" => {
-                    let Item::Bytes(bytes) = reader.item()? else { return Err(WebauthnError::MalformedData) };
+                    let Item::Bytes(bytes) = reader.item()? else { return Err(Malformed) };
                     authenticator_data = Some(bytes);
                 }
                 "attStmt" => {
-                    let statement = reader;
+                    let statement = *reader;
                     reader.skip()?;
                     certificate = first_certificate(statement)?;
                 }
                 _ => reader.skip()?,
             }
-        }
+            Ok(())
+        })?;
         match (format, authenticator_data) {
             (Some(format), Some(authenticator_data)) if reader.rest().is_empty() => {
                 Ok(Self { format, certificate, authenticator_data })

@@ -20,7 +20,9 @@ pub(crate) struct Authenticator {
     pub(crate) verifies_user: bool,
     /// The origin of the requesting page.
     pub(crate) origin: String,
-    user_handle: Option<String>,
+    pub(crate) user_handle: Option<String>,
+    /// Text that precedes the JSON of the client data.
+    pub(crate) prefix: &'static str,
 }
 
 pub(crate) fn base64url(bytes: &[u8]) -> String {
@@ -41,14 +43,22 @@ impl Authenticator {
     pub(crate) fn new(number: u8) -> Self {
         let key = Ed25519KeyPair::from_seed_unchecked(&[number; 32]).unwrap();
         let origin = "https://portal.example.org".to_owned();
-        Self { key, id: vec![number; 20], counter: 1, verifies_user: true, origin, user_handle: None }
+        Self {
+            key,
+            id: vec![number; 20],
+            counter: 1,
+            verifies_user: true,
+            origin,
+            user_handle: None,
+            prefix: "",
+        }
     }
 
     fn client_data(&self, purpose: &str, challenge: &Value) -> Vec<u8> {
         let data = json!({
             "type": purpose, "challenge": challenge, "origin": self.origin, "crossOrigin": false,
         });
-        data.to_string().into_bytes()
+        format!("{}{data}", self.prefix).into_bytes()
     }
 
     fn data(&self, rp_id: &Value, flags: u8) -> Vec<u8> {

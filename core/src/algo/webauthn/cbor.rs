@@ -1,8 +1,10 @@
 //! A parser for the subset of CBOR (RFC 8949) that authenticators use: definite lengths, 64-bit integers and limited
-//! nesting.
+//! nesting. Only [`Reader::entries`] accepts an indefinite length.
 
 /// Maximum nesting depth. Attestation statements need four levels.
 const DEPTH_MAX: u8 = 8;
+const INDEFINITE_MAP: u8 = 0xbf;
+const BREAK: u8 = 0xff;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed or unsupported CBOR")]
@@ -93,6 +95,32 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
+    /// Reads a map with text keys. `read_value` must consume the value of the key that it is given.
+    ///
+    /// The length may be indefinite, as in the attestation objects of privacyIDEA's Windows credential provider.
+    pub(super) fn entries(
+        &mut self,
+        mut read_value: impl FnMut(&'a str, &mut Self) -> Result<(), Malformed>,
+    ) -> Result<(), Malformed> {
+        let length = if self.consume(INDEFINITE_MAP) { None } else { Some(self.map()?) };
+        // Each key takes at least one byte, so the input length bounds this loop.
+        for _ in 0..length.unwrap_or(u64::MAX) {
+            if length.is_none() && self.consume(BREAK) {
+                break;
+            }
+            let Item::Text(key) = self.item()? else { return Err(Malformed) };
+            read_value(key, self)?;
+        }
+        Ok(())
+    }
+
+    /// Skips the next byte and returns true if it is `byte`.
+    fn consume(&mut self, byte: u8) -> bool {
+        let Some(rest) = self.rest.strip_prefix(&[byte]) else { return false };
+        self.rest = rest;
+        true
+    }
+
     /// Reads a map header and returns the number of pairs.
     pub(super) fn map(&mut self) -> Result<u64, Malformed> {
         match self.item()? {
@@ -133,6 +161,25 @@ mod tests {
             assert_eq!(reader.item(), Ok(expected), "{text}");
             let mut reader = Reader::new(&bytes);
             assert_eq!((reader.skip(), reader.rest()), (Ok(()), &[][..]), "{text}");
+        }
+    }
+
+    /// The first two are from RFC 8949, appendix A.
+    #[test]
+    fn map_entries_end_at_the_length_or_the_break() {
+        for (text, expected) in [
+            ("a26161016162820203", Ok("ab")),
+            ("bf6346756ef563416d7421ff", Ok("FunAmt")),
+            ("bf6346756ef5", Err(Malformed)),
+            ("bf6346756eff", Err(Malformed)),
+            ("a2616101ff", Err(Malformed)),
+        ] {
+            let (bytes, mut keys) = (HEXLOWER.decode(text.as_bytes()).unwrap(), String::new());
+            let result = Reader::new(&bytes).entries(|key, reader| {
+                keys.push_str(key);
+                reader.skip()
+            });
+            assert_eq!(result.map(|()| keys.as_str()), expected, "{text}");
         }
     }
 

@@ -14,7 +14,7 @@ use super::options::{
 };
 use super::origins::Origins;
 use super::response::Attestation;
-use crate::algo::webauthn::{Algorithm, Requirements, origin};
+use crate::algo::webauthn::{Algorithm, Credential, Requirements, WebauthnError, origin};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, merged_list, resolve_owner, value};
@@ -22,7 +22,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
     FIDO2_ALLOWED_AUTHENTICATORS, FIDO2_ATTESTATION, FIDO2_AUTHENTICATOR_TYPES, FIDO2_ORIGINS,
-    FIDO2_RESIDENT_KEY, FIDO2_RP_ID, FIDO2_RP_NAME, FIDO2_USER_VERIFICATION,
+    FIDO2_RESIDENT_KEY, FIDO2_RP_ID, FIDO2_RP_NAME, FIDO2_USER_VERIFICATION, TOKENLABEL,
 };
 use crate::policy::value::WordList;
 use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key};
@@ -124,12 +124,14 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
         refuses_subdomains: false,
     };
     let seconds = validity_seconds(&cx.view.configuration().settings, &draft.token);
+    let has_label = value(cx, &TOKENLABEL, PolicyTarget::user(&owner))?.is_some();
+    let full_name = full_name(&owner).filter(|_| !has_label);
     let options = CreationOptions {
         rp: RelyingParty { name: &policy.rp_name, id: &policy.rp_id },
         user: UserEntity {
             name: &draft.account,
             id: &handle,
-            display_name: &full_name(&owner, &draft.account),
+            display_name: full_name.as_deref().unwrap_or(&draft.account),
         },
         challenge: &question.challenge,
         pub_key_cred_params: parameters(),
@@ -160,11 +162,10 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     Ok(())
 }
 
-/// Returns the display name: the user's full name, unless a policy sets the token label.
-fn full_name(owner: &KnownUser, account: &str) -> String {
+fn full_name(owner: &KnownUser) -> Option<String> {
     let attribute = |name: &str| owner.entry.attributes.get(name).map_or("", |text| text.trim());
     let full = format!("{} {}", attribute("givenname"), attribute("surname"));
-    if account != owner.login || full.trim().is_empty() { account.to_owned() } else { full.trim().to_owned() }
+    Some(full.trim().to_owned()).filter(|name| !name.is_empty())
 }
 
 /// Returns the owner's user handle and existing credentials for the domain.
@@ -213,7 +214,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
         challenge: &challenge,
         requires_user_verification: pending.needs_verification(),
     };
-    let new_credential = expected.verify_registration(&answer.client_data, &answer.object);
+    let new_credential = verify(expected, &pending.challenge, &answer.client_data, &answer.object);
     let new_credential = new_credential.map_err(|cause| refuse(cause.to_string()))?;
     if new_credential.id != answer.id {
         return Err(refuse("the credential ID does not match the attestation".to_owned()));
@@ -255,6 +256,21 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     draft.usage.next_counter = u64::from(new_credential.status.counter).saturating_add(1);
     draft.token.active = true;
     Ok(())
+}
+
+/// Verifies a registration. privacyIDEA's plugins pass the challenge to the authenticator without decoding it, so its
+/// encoded form is accepted too.
+fn verify<'a>(
+    expected: Requirements<'_>,
+    encoded_challenge: &str,
+    client_data: &[u8],
+    object: &'a [u8],
+) -> Result<Credential<'a>, WebauthnError> {
+    match expected.verify_registration(client_data, object) {
+        Err(WebauthnError::Challenge) => Requirements { challenge: encoded_challenge.as_bytes(), ..expected }
+            .verify_registration(client_data, object),
+        result => result,
+    }
 }
 
 fn format_aaguid(aaguid: &[u8; 16]) -> String {

@@ -9,7 +9,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
-use crate::authenticator::Authenticator;
+use crate::authenticator::{Authenticator, base64url};
 use crate::state::TestState;
 use crate::tokens::{add_policy, answer_is_accepted, check_request, run, seedless_init};
 
@@ -270,4 +270,38 @@ fn forged_and_expired_challenges_are_rejected() {
     let request = CheckPasskey { transaction_id: Some(issued.challenge), answer, ..CheckPasskey::default() };
     assert!(!state.run(&request).unwrap().verdict.accepted);
     assert_eq!(&*state.last_audit().action_detail, "the challenge has expired");
+}
+
+#[test]
+fn user_handle_is_required_only_without_a_username() {
+    let (mut state, mut device) = (state(), Authenticator::new(1));
+    register(&mut state, "F1", &mut device);
+    for handle in [Some(base64url(b"another user")), Some(String::new()), None] {
+        device.user_handle = handle;
+        assert_eq!(log_in_usernameless(&mut state, &mut device).1.user, None, "{:?}", device.user_handle);
+    }
+    assert!(log_in(&mut state, &mut device));
+}
+
+#[test]
+fn client_data_may_start_with_one_byte_order_mark() {
+    let (mut state, mut device) = (state(), Authenticator::new(1));
+    device.prefix = "\u{feff}";
+    register(&mut state, "F1", &mut device);
+    assert!(log_in(&mut state, &mut device));
+    device.prefix = "\u{feff}\u{feff}";
+    assert!(!log_in(&mut state, &mut device));
+}
+
+#[test]
+fn registration_accepts_only_the_current_challenge_in_encoded_form() {
+    let (mut state, mut device) = (state(), Authenticator::new(1));
+    let [outdated, current] = [(); 2].map(|()| {
+        let mut options = creation_options(&mut state, "F1");
+        options["challenge"] = base64url(options["challenge"].as_str().unwrap().as_bytes()).into();
+        request("F1", Some(device.create(&options)))
+    });
+    assert!(state.run(&outdated).unwrap_err().to_string().contains("different challenge"));
+    state.run(&current).unwrap();
+    assert!(log_in(&mut state, &mut device));
 }
