@@ -5,15 +5,21 @@
 
 mod challenge;
 mod check;
+mod check_reply;
+mod encoding;
 mod offline;
+mod plugin;
 pub(crate) mod routes;
 mod service_account;
 
-use http::header::USER_AGENT;
+use http::header::CONTENT_TYPE;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{AnyJson, Content, bare};
+use tessera_api_http::params::BodyKind;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
+
+use self::plugin::Plugin;
 
 /// The emulated privacyIDEA version. Plugins enable more features if they see a later one.
 const VERSION: &str = "3.11";
@@ -55,17 +61,12 @@ fn merge(object: &mut Value, extra: Value) {
     }
 }
 
-/// Returns true if the `User-Agent` names one of these plugins.
-fn is_from_plugin(call: &Call, plugins: &[&str]) -> bool {
-    let agent = call.headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
-    let name = agent.split(['/', ' ']).next().unwrap_or_default();
-    plugins.iter().any(|plugin| plugin.eq_ignore_ascii_case(name))
-}
-
 /// Sets the audit action and undoes the double encoding that some plugins apply to parameters.
 fn normalize(mut call: Call, action: &str) -> Call {
-    if is_from_plugin(&call, &["FreeRADIUS", "privacyIDEA-Keycloak", "privacyIDEA-Shibboleth"]) {
-        call.params.undo_double_encoding();
+    let content_type = call.headers.get(CONTENT_TYPE).and_then(|header| header.to_str().ok());
+    if BodyKind::from_content_type(content_type) != BodyKind::Json {
+        let plugin = Plugin::of(&call);
+        encoding::decode(&mut call.params, plugin);
     }
     call.audited_as(action)
 }

@@ -7,6 +7,7 @@ use tessera_core::decide::admins::api_key::VerifiedApiKey;
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::rights::{Permission, Right};
 use tessera_core::decision::Refusal;
+use tessera_core::facts::Caller;
 use tessera_core::resolver_name::is_local_admins;
 use tessera_core::state::StateRead;
 
@@ -82,21 +83,14 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     if let Some(key) = bearer_token(&parts.headers).filter(|_| !endpoint.is_page) {
         return check_api_key_access(call, endpoint, &*state, key);
     }
-    if let Some(token) =
-        privacyidea_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
-    {
-        let result = ScopedToken::PRIVACYIDEA.check(&*state, &node.keyring(), token, node.store().now());
-        let mut claims = result.map_err(|_| AccessError::NotAuthenticated)?;
-        if !call.shared.revalidations.allows(node, &mut claims).await {
-            return Err(AccessError::NotAuthenticated);
-        }
-        call.caller.administrator = Some(claims.administrator());
-        call.caller.session = Some(claims.session());
-        return Ok(());
+    if endpoint.metrics.path.starts_with(PRIVACYIDEA) && privacyidea_token(&parts.headers).is_some() {
+        let is_valid = check_service_token(&call.shared, &mut call.caller, &*state, &parts.headers).await;
+        return if is_valid { Ok(()) } else { Err(AccessError::NotAuthenticated) };
     }
+    let method = if endpoint.methods == Methods::AnyAsPost { Method::POST } else { parts.method.clone() };
     let form_csrf = call.params.control().csrf_token.as_deref();
     let credentials = RequestCredentials {
-        method: &parts.method,
+        method: &method,
         headers: &parts.headers,
         form_csrf: form_csrf.filter(|_| call.shared.settings.csrf_from_form || endpoint.is_page),
         legacy_id: call
@@ -130,6 +124,36 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     Ok(())
 }
 
+/// Identifies a privacyIDEA service account on an endpoint that needs no authentication. Returns false if the request
+/// has no valid token, or this node does not serve administrators.
+pub async fn identify_service_account(call: &mut Call) -> Result<bool, Failure> {
+    if privacyidea_token(&call.headers).is_none() || call.shared.settings.is_disabled("/privacyidea/auth") {
+        return Ok(false);
+    }
+    let state = call.shared.node.store().barrier().await.map_err(|error| Failure::Run(error.into()))?;
+    Ok(check_service_token(&call.shared, &mut call.caller, &*state, &call.headers).await)
+}
+
+/// Sets the caller's administrator and returns true if the headers have a valid token from `/privacyidea/auth`.
+async fn check_service_token(
+    shared: &SharedState,
+    caller: &mut Caller,
+    state: &(impl StateRead + Sync),
+    headers: &HeaderMap,
+) -> bool {
+    let (node, token) = (&shared.node, privacyidea_token(headers).unwrap_or_default());
+    let Ok(mut claims) = ScopedToken::PRIVACYIDEA.check(state, &node.keyring(), token, node.store().now())
+    else {
+        return false;
+    };
+    if !shared.revalidations.allows(node, &mut claims).await {
+        return false;
+    }
+    caller.administrator = Some(claims.administrator());
+    caller.session = Some(claims.session());
+    true
+}
+
 /// Checks the route's permission, unless it depends on a realm. The state used for this check is at least as
 /// recent as the state used for authentication.
 pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure> {
@@ -148,7 +172,8 @@ fn check_api_key_access(
 ) -> Result<(), AccessError> {
     let caller = VerifiedApiKey::verify(state, key, call.shared.node.store().now())
         .ok_or(AccessError::NotAuthenticated)?;
-    let (scope, is_write) = (scope_for_path(endpoint.metrics.path), endpoint.methods == Methods::Post);
+    let scope = scope_for_path(endpoint.metrics.path);
+    let is_write = matches!(endpoint.methods, Methods::Post | Methods::AnyAsPost);
     let allowed = caller.allows(scope, is_write);
     let name = caller.administrator.login.clone();
     call.caller.administrator = Some(caller.administrator);

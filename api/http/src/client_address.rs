@@ -73,7 +73,8 @@ impl<'a> AddressSources<'a> {
         if let Some(parameter) = self.parameter
             && self.may_override_address(address)
         {
-            address = parse_address(parameter).unwrap_or(address);
+            // privacyIDEA's Java client encodes parameters twice, including the colons of an IPv6 address.
+            address = parse_address(&parameter.replace("%3A", ":")).unwrap_or(address);
         }
         address
     }
@@ -272,6 +273,12 @@ mod tests {
             let settings: &'static [(&str, &str)] = Box::leak(Box::new(proxy));
             check(&Case { peer: "::1", headers, settings, ..Case::default() }, expected);
         }
+    }
+
+    #[test]
+    fn client_parameter_may_be_encoded_twice() {
+        let (parameter, settings) = (Some("2001%3Adb8%3A%3A1"), &[("mayOverwriteClient", "10.0.0.1")]);
+        check(&Case { peer: "10.0.0.1", parameter, settings, ..Case::default() }, "2001:db8::1");
     }
 
     #[test]

@@ -22,6 +22,8 @@ pub enum Methods {
     Post,
     /// GET, HEAD and POST.
     Any,
+    /// Like `Any`, but every request is a write: a session needs its CSRF token, and read-only API keys are denied.
+    AnyAsPost,
 }
 
 impl Methods {
@@ -37,7 +39,7 @@ impl Methods {
         HeaderValue::from_static(match self {
             Self::Get => "GET, HEAD, OPTIONS",
             Self::Post => "OPTIONS, POST",
-            Self::Any => "GET, HEAD, OPTIONS, POST",
+            Self::Any | Self::AnyAsPost => "GET, HEAD, OPTIONS, POST",
         })
     }
 }

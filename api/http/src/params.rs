@@ -100,12 +100,16 @@ impl Params {
         self
     }
 
-    /// Undoes a second layer of percent-encoding. Leaves values that would not decode to UTF-8 unchanged.
-    pub fn undo_double_encoding(&mut self) {
+    /// Undoes a second layer of percent-encoding in the values for which `is_encoded` returns true. Leaves values that
+    /// would not decode to UTF-8 unchanged.
+    pub fn undo_double_encoding(&mut self, is_encoded: impl Fn(&str) -> bool, plus_is_space: bool) {
         for (_, value) in &mut self.entries {
-            if let Value::Text(text) = value
-                && let Ok(Cow::Owned(decoded)) = percent_decode_str(text).decode_utf8()
-            {
+            let Value::Text(text) = value else { continue };
+            if !text.contains(['%', '+']) || !is_encoded(text) {
+                continue;
+            }
+            let encoded = SecretText::new(if plus_is_space { text.replace('+', " ") } else { text.clone() });
+            if let Ok(decoded) = percent_decode_str(encoded.expose()).decode_utf8().map(Cow::into_owned) {
                 drop(SecretText::new(std::mem::replace(text, decoded)));
             }
         }

@@ -43,6 +43,32 @@ pub(super) fn detail(entries: &[Value]) -> Value {
     detail
 }
 
+/// Builds the `detail` for the PAM module.
+///
+/// If all challenges are pushes, the module polls silently, so the user would never see which button to press. An entry
+/// of another type makes it show the message as a prompt, and poll after Enter.
+pub(super) fn detail_for_pam(verdict: &Verdict, mut entries: Vec<Value>) -> Value {
+    let names_button = |token: &&ChallengedToken| {
+        token.effective_type() == Some(TokenType::Push) && !parse_push_prompt(&token.message).0.is_empty()
+    };
+    let mut detail = detail(&entries);
+    if let Some(issued) = &verdict.challenge
+        && let Some(push) = issued.tokens().iter().find(names_button)
+        && entries.iter().all(|entry| entry.get("type").is_some_and(|name| name == "push"))
+    {
+        let instruction = detail.get("message").and_then(Value::as_str).unwrap_or_default();
+        let message = format!("{instruction}, then Enter here: ");
+        entries.push(interactive_entry(
+            issued.transaction_id().as_str(),
+            push.serial.as_str(),
+            "prompt",
+            &message,
+        ));
+        merge(&mut detail, json!({ "multi_challenge": entries, "message": message }));
+    }
+    detail
+}
+
 fn interactive_entry(transaction: &str, serial: &str, token_type: &str, message: &str) -> Value {
     json!({
         "transaction_id": transaction,
@@ -57,17 +83,16 @@ fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
     let object = |name| serde_json::from_str::<Value>(token.attribute(name)?).ok();
     let extra = match (token.effective_type()?, token.enrollment_url(), object("registerrequest")) {
         (_, Some(link), _) => {
-            json!({ "enroll_via_multichallenge": true, "link": link, "image": png_uri(link)? })
+            json!({ "enroll_via_multichallenge": true, "enroll_via_multichallenge_optional": false, "link": link, "image": png_uri(link)? })
         }
         (_, _, Some(options)) => json!({
             "enroll_via_multichallenge": true,
+            "enroll_via_multichallenge_optional": false,
             "type": "passkey",
             "client_mode": "webauthn",
             "passkey_registration": options,
         }),
-        (TokenType::Push, ..) if !parse_push_prompt(&token.message).1 => {
-            json!({ "client_mode": "poll", "attributes": { "hideResponseInput": true } })
-        }
+        (TokenType::Push, ..) => push_fields(&token.message),
         (TokenType::Fido2, ..) => json!({
             "client_mode": "webauthn",
             "attributes": { "hideResponseInput": true, "webAuthnSignRequest": with_transports(object("signrequest")?) },
@@ -85,6 +110,16 @@ fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
         interactive_entry(transaction, token.serial.as_str(), token.effective_type()?.name(), &token.message);
     merge(&mut entry, extra);
     Some(entry)
+}
+
+fn push_fields(message: &str) -> Value {
+    let (button, needs_code) = parse_push_prompt(message);
+    let mode = if needs_code { "interactive" } else { "poll" };
+    let mut fields = json!({ "client_mode": mode, "attributes": { "hideResponseInput": !needs_code } });
+    if !button.is_empty() {
+        merge(&mut fields, json!({ "presence_answer": button }));
+    }
+    fields
 }
 
 /// Adds default transports, which privacyIDEA always includes.

@@ -2,13 +2,13 @@
 
 use http::StatusCode;
 use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
-use serde_json::{Value, json};
+use serde_json::json;
+use tessera_api_http::admin_auth::identify_service_account;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Param, Secret, TRANSACTION, Text, USER, optional};
+use tessera_api_http::endpoint_doc::{Doc, Flag, Param, Secret, TRANSACTION, Text, USER, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
-use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::login::privacyidea::{
     Credential, PollTransaction, PrivacyideaCheck, PrivacyideaVerdict,
@@ -16,15 +16,11 @@ use tessera_core::decide::login::privacyidea::{
 use tessera_core::decide::login::validate::Check;
 use tessera_core::secret::SecretText;
 
-use super::{
-    ENVELOPE, answer, challenge, envelope, is_from_plugin, merge, normalize, offline, requested_type, result,
-};
+use super::plugin::Plugin;
+use super::{ENVELOPE, answer, check_reply, normalize, requested_type};
 use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::push_wait::{self, PhoneConfirmation};
-
-/// Plugins that support offline logins. Sending offline data to any other plugin would waste 100 OTPs.
-const OFFLINE_PLUGINS: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
 
 pub(super) const TOKEN: &[Param] = &[
     optional("serial", Text, "restrict to this serial number"),
@@ -32,50 +28,29 @@ pub(super) const TOKEN: &[Param] = &[
     CALLING_STATION_ID,
 ];
 
+const CREDENTIAL: &[Param] = &[
+    optional("pass", Secret, "the PIN, OTP or both"),
+    optional("otponly", Flag, "check the OTP of `serial` without the PIN; needs a service account's token"),
+];
+
 pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDEA's format.", ENVELOPE)
     .notes("With the `detail_on_fail` policy, `detail.reason` is a stable code for `detail.message`.")
-    .takes(&[USER, TOKEN, TRANSACTION, &[optional("pass", Secret, "the PIN, OTP or both")]])
+    .takes(&[USER, TOKEN, TRANSACTION, CREDENTIAL])
     .extra_params("a field of the passkey assertion");
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let mut call = normalize(call, "validate/check");
-    let request = PrivacyideaCheck {
-        credential: read_credential(&mut call),
-        supports_offline: is_from_plugin(&call, &OFFLINE_PLUGINS),
-    };
-    let is_passkey = matches!(request.credential, Credential::Passkey(_));
-    let PrivacyideaVerdict { verdict, accepted, offline } = run(&call, request).await?;
-    if !verdict.accepted {
-        let (authentication, detail) = match (challenge::entries(&verdict).as_slice(), &verdict.detail) {
-            ([], Some(failure @ LoginDetail::Failure(sentence))) => match failure.failure_reason() {
-                Some(reason) => ("REJECT", json!({ "message": sentence, "reason": reason.code() })),
-                None => ("REJECT", json!({ "message": sentence })),
-            },
-            ([], _) => ("REJECT", json!({ "message": "Authentication failed." })),
-            (entries, _) => ("CHALLENGE", challenge::detail(entries)),
-        };
-        return Ok(answer(&call, false, authentication, &detail).outcome(ReplyOutcome::Rejected));
+    let plugin = Plugin::of(&call);
+    let is_probe = call.params.non_empty("pass").is_none() && call.params.transaction().is_none();
+    let supports_offline = plugin.supports_offline(read_assertion(&call.params).is_some());
+    let credential = read_credential(&mut call).await?;
+    let is_passkey = matches!(credential, Credential::Passkey(_));
+    let login = run(&call, PrivacyideaCheck { credential, supports_offline }).await?;
+    if login.verdict.accepted {
+        check_reply::accepted(&call, plugin, login, is_passkey).await
+    } else {
+        Ok(check_reply::not_accepted(&call, plugin, &login.verdict, is_probe))
     }
-    let mut members = json!({ "result": result(true, "ACCEPT") });
-    let mut detail = json!({ "message": verdict.warning.as_deref().unwrap_or("matching 1 tokens") });
-    if let Some(LoginDetail::Success(success)) = verdict.detail {
-        let user: Value = success
-            .user
-            .into_iter()
-            .flatten()
-            .map(|(name, value)| (name, value.unwrap_or_default()))
-            .collect();
-        merge(&mut detail, json!({ "user": user }));
-    }
-    if let Some((login, realm, serial)) = accepted {
-        merge(&mut detail, json!({ "username": login, "user-realm": realm, "serial": serial }));
-        if let Some(offline) = offline {
-            let owner = json!({ "user": login, "username": login, "serial": serial });
-            merge(&mut members, offline::items(offline, owner, is_passkey).await?);
-        }
-    }
-    merge(&mut members, json!({ "detail": detail }));
-    Ok(envelope(&call, members))
 }
 
 pub(crate) const RADIUSCHECK: Doc =
@@ -85,7 +60,7 @@ pub(crate) const RADIUSCHECK: Doc =
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
     // FreeRADIUS's `rest` module does not double-encode parameters, unlike the plugin with the same user agent.
     let mut call = call.audited_as("validate/check");
-    let request = PrivacyideaCheck { credential: read_credential(&mut call), supports_offline: false };
+    let request = PrivacyideaCheck { credential: read_credential(&mut call).await?, supports_offline: false };
     Ok(match run(&call, request).await?.verdict.accepted {
         true => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
         false => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
@@ -119,11 +94,17 @@ pub(super) fn base_check(call: &Call) -> Check {
     }
 }
 
-fn read_credential(call: &mut Call) -> Credential {
+async fn read_credential(call: &mut Call) -> Result<Credential, Failure> {
+    let is_otp_only = call.params.is_set("otponly") && call.params.non_empty("serial").is_some();
+    // Any other caller gets an ordinary check, which needs the PIN.
+    if is_otp_only && Box::pin(identify_service_account(call)).await? {
+        let pass = call.params.take_secret("pass");
+        return Ok(Credential::OtpOnly(Check { pass, ..base_check(call) }));
+    }
     let transaction_id = call.params.transaction().map(str::to_owned);
     // Challenges from `initialize` are not stored. They can be recognised by their non-numeric transaction ID.
     let is_stored = transaction_id.iter().flat_map(|id| id.chars()).all(|c| c.is_ascii_digit() || c == '.');
-    match read_assertion(&call.params) {
+    Ok(match read_assertion(&call.params) {
         Some(answer) if !is_stored => {
             let Check { user, serial, .. } = base_check(call);
             Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signs_text: true })
@@ -132,7 +113,7 @@ fn read_credential(call: &mut Call) -> Credential {
             let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();
             Credential::UserOrSerial(Check { pass: Some(pass), transaction_id, ..base_check(call) })
         }
-    }
+    })
 }
 
 /// Reads the browser's assertion under either set of parameter names. Ignores the user handle: older plugins garble it,

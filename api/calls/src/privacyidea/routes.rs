@@ -16,7 +16,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Get "/privacyidea/validate/polltransaction", Open => check::{poll, POLL};
         Post "/privacyidea/validate/offlinerefill", Open => offline::{refill, REFILL};
         Post "/privacyidea/auth", Open => service_account::{auth, AUTH};
-        Post "/privacyidea/validate/triggerchallenge", IN_HANDLER => service_account::{trigger, TRIGGER};
+        AnyAsPost "/privacyidea/validate/triggerchallenge", IN_HANDLER => service_account::{trigger, TRIGGER};
         Get "/privacyidea/token/", IN_HANDLER => service_account::{list, LIST};
         Post "/privacyidea/token/init", IN_HANDLER => service_account::{init, INIT};
     }

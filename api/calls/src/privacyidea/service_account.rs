@@ -9,6 +9,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, png_uri};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::resolver_name::name_of;
 use tessera_core::token::init::{Init, SeedSource};
 
 use super::check::{TOKEN, base_check};
@@ -50,7 +51,7 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
     };
     let account = &admin.administrator;
     let value = json!({ "token": token, "role": "admin", "username": account.login, "realm": account.realm, "auth": true });
-    Ok(success(&call, &value, &json!({})))
+    Ok(answer(&call, value, "ACCEPT", &json!({})))
 }
 
 pub(crate) const TRIGGER: Doc =
@@ -100,6 +101,13 @@ fn token_json(row: &TokenRow) -> Value {
         "otplen": row.digits,
         "realms": row.realms,
         "username": row.user.username,
+        "user_id": row.user.user_id,
+        "resolver": row.owner.as_ref().map_or("", |owner| name_of(&owner.resolver)),
+        "count_window": row.count_window,
+        "sync_window": row.sync_window,
+        // In privacyIDEA both mean that a token was permanently revoked, a state that Tessera does not have.
+        "locked": false,
+        "revoked": false,
         "info": {},
     })
 }

@@ -75,8 +75,8 @@ impl Children {
 }
 
 /// Environment variables passed on to the nodes: useful for experiments, and safe to share between nodes.
-const INHERITED_VARIABLES: [&str; 2] =
-    ["TESSERA_HTTP_DISABLED_CONTROLLERS", "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"];
+const INHERITED_VARIABLES: [&str; 3] =
+    ["TESSERA_HTTP_COMPATIBILITY", "TESSERA_HTTP_DISABLED_CONTROLLERS", "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"];
 
 fn spawn(directory: &DevDir, id: u16) -> anyhow::Result<Child> {
     let layout = directory.node(id);

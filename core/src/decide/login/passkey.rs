@@ -50,7 +50,7 @@ impl Request for BeginPasskey {
     fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyChallenge, Stop> {
         let requested = self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
         let default_realm = cx.view.configuration().settings.default_realm();
-        let realm = requested.map(RealmName::normalized).or(default_realm);
+        let realm = requested.map(|name| cx.view.configuration().canonical_realm(name)).or(default_realm);
         let target = PolicyTarget { user: None, realm: realm.as_ref() };
         let rp_id = value(cx, &FIDO2_RP_ID, target)?.map(|raw| domain_of(&raw)).unwrap_or_default();
         if rp_id.is_empty() {
@@ -135,17 +135,24 @@ impl Request for CheckPasskey {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyVerdict, Stop> {
-        self.log_in(cx, EntryPoint::Validate)
+        self.log_in(cx, EntryPoint::Validate).map(|(verdict, _)| verdict)
     }
 }
 
 impl CheckPasskey {
-    pub(super) fn log_in(&self, cx: &mut Context<'_>, entry: EntryPoint) -> Result<PasskeyVerdict, Stop> {
+    /// Also returns the passkey's owner, as found in the realm of the login.
+    pub(super) fn log_in(
+        &self,
+        cx: &mut Context<'_>,
+        entry: EntryPoint,
+    ) -> Result<(PasskeyVerdict, Option<KnownUser>), Stop> {
         let transaction = self.transaction_id.as_deref().unwrap_or_default();
         let Some(ticket) = self.validate_ticket(cx, transaction)? else {
-            return Ok(PasskeyVerdict::default());
+            return Ok((PasskeyVerdict::default(), None));
         };
-        let Some((user, serial)) = self.find_owner(cx)? else { return Ok(PasskeyVerdict::default()) };
+        let Some((user, serial)) = self.find_owner(cx, entry)? else {
+            return Ok((PasskeyVerdict::default(), None));
+        };
         // If the client specified a realm, the user must belong to it. Otherwise the owner's realm is used.
         let realm = Some(self.user.realm().unwrap_or(user.realm.as_str()).to_owned());
         let owner = UserParams { user: user.login, realm, ..self.user.clone() };
@@ -163,16 +170,16 @@ impl CheckPasskey {
             | UserResolution::Unknown(_)
             | UserResolution::Ambiguous(_) => {
                 cx.note_failure(FailureReason::PasskeyOwnerUnknown);
-                return Ok(PasskeyVerdict::default());
+                return Ok((PasskeyVerdict::default(), None));
             }
         };
         if may_log_in(cx, &login_user)? {
             verdict = self.check(cx, entry, &ticket, &user, &serial)?;
             verdict = restrict_token(cx, &login_user, verdict)?;
         }
-        let passkey_user = PasskeyUser { login: user.login, realm: user.realm, serial };
+        let passkey_user = PasskeyUser { login: user.login.clone(), realm: user.realm.clone(), serial };
         let verdict = add_detail(cx, &login_user, verdict)?;
-        Ok(PasskeyVerdict { user: verdict.accepted.then_some(passkey_user), verdict })
+        Ok((PasskeyVerdict { user: verdict.accepted.then_some(passkey_user), verdict }, Some(user)))
     }
 
     /// Verifies the assertion and returns the passkey's owner. Does not apply `authorization` policies.
@@ -181,7 +188,7 @@ impl CheckPasskey {
         else {
             return Ok(None);
         };
-        let Some((user, serial)) = self.find_owner(cx)? else { return Ok(None) };
+        let Some((user, serial)) = self.find_owner(cx, entry)? else { return Ok(None) };
         (cx.audit.user, cx.audit.realm) = (user.login.as_str().into(), user.realm.as_str().into());
         cx.note_login_token(&serial);
         Ok(self.check(cx, entry, &ticket, &user, &serial)?.accepted.then_some(user))
@@ -244,11 +251,23 @@ impl CheckPasskey {
         Ok(Some(ticket))
     }
 
-    fn find_owner(&self, cx: &mut Context<'_>) -> Result<Option<(KnownUser, Serial)>, Stop> {
+    fn find_owner(
+        &self,
+        cx: &mut Context<'_>,
+        entry: EntryPoint,
+    ) -> Result<Option<(KnownUser, Serial)>, Stop> {
         let Some(answer) = Assertion::read(self.answer.expose()) else {
             cx.note_failure(FailureReason::PasskeyMalformed);
             return Ok(None);
         };
+        // WebAuthn section 7.2 requires the user handle unless the user is already identified. privacyIDEA does not, so
+        // its plugins cannot be relied on to pass it on.
+        let is_identified = !self.user.user.is_empty() || self.serial.is_some();
+        if answer.user_handle.is_none() && !is_identified && entry != EntryPoint::Plugin {
+            cx.note_failure(FailureReason::PasskeyMalformed);
+            cx.note("a login without a username requires userHandle");
+            return Ok(None);
+        }
         let id = base64url::encode(&answer.id);
         let tokens = cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into()));
         let [Key::Token(serial)] = tokens.as_slice() else {

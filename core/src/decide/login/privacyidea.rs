@@ -2,6 +2,7 @@
 //! polling.
 
 pub mod offline_refill;
+mod otp_only;
 
 use std::collections::BTreeMap;
 
@@ -23,15 +24,17 @@ use crate::decide::rights::require_user;
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
-use crate::record::EntryPoint;
+use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
 use crate::token::LoginModes;
-use crate::user::{RealmName, Serial, TransactionId};
+use crate::user::{Serial, TransactionId};
 
 #[derive(Clone, Debug)]
 pub enum Credential {
     /// A user or serial, with a password, OTP or signature.
     UserOrSerial(Check),
+    /// A serial and an OTP without the PIN, sent by a service account.
+    OtpOnly(Check),
     /// A passkey without a user name.
     Passkey(CheckPasskey),
 }
@@ -45,9 +48,18 @@ pub struct PrivacyideaCheck {
 #[derive(Clone, Debug, Default)]
 pub struct PrivacyideaVerdict {
     pub verdict: Verdict,
-    /// The login name, realm and serial, if a token was accepted.
-    pub accepted: Option<(String, RealmName, Serial)>,
+    /// The user, if the login was accepted.
+    pub user: Option<KnownUser>,
+    /// `None` if the login was rejected, or accepted without a token.
+    pub token: Option<AcceptedToken>,
     pub offline: Option<OfflineCredentials>,
+}
+
+#[derive(Clone, Debug)]
+pub struct AcceptedToken {
+    pub serial: Serial,
+    pub token_type: TokenType,
+    pub digits: u32,
 }
 
 impl Request for PrivacyideaCheck {
@@ -59,7 +71,7 @@ impl Request for PrivacyideaCheck {
 
     fn queue_key(&self) -> Option<String> {
         match &self.credential {
-            Credential::UserOrSerial(check) => check.queue_key(),
+            Credential::UserOrSerial(check) | Credential::OtpOnly(check) => check.queue_key(),
             Credential::Passkey(check) => check.queue_key(),
         }
     }
@@ -78,6 +90,13 @@ impl Request for PrivacyideaCheck {
                 let verdict = add_detail(cx, &login_user, verdict)?;
                 (check.with_push_wait(cx, verdict)?, serial, login_user.known().cloned(), check.pass.as_ref())
             }
+            Credential::OtpOnly(check) => {
+                check.audit_source(cx);
+                let check = Check { source: privacyidea_source(&check.source), ..check.clone() };
+                let (verdict, login_user) = otp_only::check(cx, &check)?;
+                let serial = verdict.token.as_ref().map(|used| used.serial.clone());
+                (add_detail(cx, &login_user, verdict)?, serial, login_user.known().cloned(), None)
+            }
             Credential::Passkey(check) => {
                 // Plugins read only the login name from the reply, so a user of the same name in another realm must be
                 // rejected.
@@ -86,25 +105,26 @@ impl Request for PrivacyideaCheck {
                     check.user.realm =
                         cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
                 }
-                let found = check.log_in(cx, EntryPoint::Plugin)?;
-                (found.verdict, found.user.map(|user| user.serial), None, None)
+                let (found, user) = check.log_in(cx, EntryPoint::Plugin)?;
+                (found.verdict, found.user.map(|user| user.serial), user, None)
             }
         };
         let mut reply = PrivacyideaVerdict { verdict, ..PrivacyideaVerdict::default() };
-        let Some(serial) = serial.filter(|_| reply.verdict.accepted) else { return Ok(reply) };
-        let Some(token) = cx.view.token(&serial) else { return Ok(reply) };
-        let Some(user) = user.map_or_else(|| resolve_owner(cx, &token), |user| Ok(Some(user)))? else {
+        if !reply.verdict.accepted {
             return Ok(reply);
-        };
-        if self.supports_offline {
-            reply.offline = offline_refill::initial_credentials(
-                cx,
-                &user,
-                (&serial, &token),
-                submitted.map_or("", SecretText::expose),
-            )?;
         }
-        Ok(PrivacyideaVerdict { accepted: Some((user.login, user.realm, serial)), ..reply })
+        reply.user = user;
+        let Some(serial) = serial else { return Ok(reply) };
+        let Some(token) = cx.view.token(&serial) else { return Ok(reply) };
+        if reply.user.is_none() {
+            reply.user = resolve_owner(cx, &token)?;
+        }
+        if let Some(user) = reply.user.as_ref().filter(|_| self.supports_offline) {
+            let submitted = submitted.map_or("", SecretText::expose);
+            reply.offline = offline_refill::initial_credentials(cx, user, (&serial, &token), submitted)?;
+        }
+        reply.token = Some(AcceptedToken { serial, token_type: token.token_type, digits: token.digits });
+        Ok(reply)
     }
 }
 

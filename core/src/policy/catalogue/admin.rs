@@ -32,7 +32,8 @@ actions! { DEFINITIONS in Admin;
     TOKEN_OWNER: bool = "tokenowner";
     /// Administrators may view a token's challenges.
     CHECK_STATUS: bool = "checkstatus";
-    /// Administrators may trigger challenges for a user without the PIN. Intended for the service accounts of plug-ins.
+    /// Administrators may trigger a user's challenges and check OTPs without the PIN. Intended for the service accounts
+    /// of plug-ins.
     TRIGGER_CHALLENGE: bool = "triggerchallenge";
     /// Administrators may change the properties of tokens: description, phone number, windows, OTP length, validity,
     /// counters and their limits.

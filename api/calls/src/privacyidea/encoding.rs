@@ -1,0 +1,78 @@
+//! Undoes the double encoding that some plugins apply to parameters.
+//!
+//! The Java client does so under any name, so values from an unknown caller are decoded again if they look like the
+//! output of an encoder. Only one reading is checked: trying both would give a caller two guesses.
+
+use data_encoding::HEXUPPER;
+use tessera_api_http::params::Params;
+
+use super::plugin::Plugin;
+
+/// Parameters that people choose. WebAuthn parameters say nothing about the encoding: the Java client exempts them.
+const FREE_TEXT: [&str; 6] = ["user", "pass", "username", "password", "pin", "realm"];
+
+pub(super) fn decode(params: &mut Params, plugin: Plugin) {
+    match plugin {
+        Plugin::Windows | Plugin::Pam | Plugin::PamPasskey | Plugin::SingleEncoding => {}
+        Plugin::FreeRadius => params.undo_double_encoding(|_| true, false),
+        Plugin::LegacyJava | Plugin::Unknown => {
+            let values =
+                || params.iter().filter(|(name, _)| FREE_TEXT.contains(name)).map(|(_, value)| value);
+            let is_encoded_twice = plugin == Plugin::LegacyJava || values().any(|value| value.contains('%'));
+            let plus_is_space = is_encoded_twice && values().all(is_form_encoded);
+            params.undo_double_encoding(is_percent_encoded, plus_is_space);
+        }
+    }
+}
+
+/// Returns true for the characters that no encoder escapes.
+const fn is_unreserved(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-' | b'_')
+}
+
+/// Returns true if a percent-encoder could have produced `value` from typed text.
+fn is_percent_encoded(value: &str) -> bool {
+    let starts_with_escape = |rest: &str| {
+        let byte = rest.get(..2).and_then(|digits| HEXUPPER.decode(digits.as_bytes()).ok()?.pop());
+        byte.is_some_and(|byte| !is_unreserved(byte) && !byte.is_ascii_control())
+    };
+    value.bytes().all(|byte| byte.is_ascii_graphic()) && value.split('%').skip(1).all(starts_with_escape)
+}
+
+/// Returns true if Java's `URLEncoder` could have produced `value`.
+fn is_form_encoded(value: &str) -> bool {
+    is_percent_encoded(value) && value.bytes().all(|byte| is_unreserved(byte) || b"*+%".contains(&byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::{self, BodyKind};
+
+    use super::*;
+
+    #[test]
+    fn passwords_are_decoded_as_the_plugin_encoded_them() {
+        for (agent, body, expected) in [
+            ("privacyIDEA-Keycloak/1.8.0 Keycloak/26.5.6", "pass=a%2Bb", "a b"),
+            ("privacyIDEA-Keycloak", "pass=a%252Bb", "a+b"),
+            ("privacyIDEA-Keycloak", "user=a%40b&pass=a%2Bb", "a+b"),
+            ("privacyIDEA-Keycloak/1.10.0", "pass=a%2Bb", "a+b"),
+            ("entraid-via-keycloak/1.8.0", "pass=%25C3%25BC%2521", "ü!"),
+            ("intranet", "pass=a%2Bb%2521", "a b!"),
+            ("intranet", "user=a%2540b&pass=a%2Bb", "a b"),
+            ("", "pass=%252541", "%41"),
+            ("curl/8", "pass=a%2Bb", "a+b"),
+            ("curl/8", "pass=%2541", "%41"),
+            ("curl/8", "pass=%2512", "%12"),
+            ("curl/8", "pass=a%2B%25FF", "a+%FF"),
+            ("curl/8", "pass=100%25", "100%"),
+            ("FreeRADIUS", "pass=a%2Bb%2520c", "a+b c"),
+            ("PAM/1.1.0", "pass=%2521", "%21"),
+            ("privacyidea-cp/3.8 Windows/BÜRO", "pass=%2521", "%21"),
+        ] {
+            let mut params = params::decode(None, BodyKind::Form, body.as_bytes()).unwrap();
+            decode(&mut params, Plugin::parse(agent.as_bytes()));
+            assert_eq!(params.text("pass"), Some(expected), "{agent}: {body}");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! Recognizes a plugin by its `User-Agent`.
+//!
+//! Any caller can claim any name, so the name may affect only how requests are read and replies are presented.
+
+use http::header::USER_AGENT;
+use tessera_api_http::call::Call;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Plugin {
+    Windows,
+    /// The PAM module for OTPs and push.
+    Pam,
+    PamPasskey,
+    FreeRadius,
+    /// A plugin built on the Java client before 1.6, which form-encodes its parameters twice.
+    LegacyJava,
+    /// Another plugin that is known to encode its parameters once.
+    SingleEncoding,
+    Unknown,
+}
+
+impl Plugin {
+    pub(super) fn of(call: &Call) -> Self {
+        Self::parse(call.headers.get(USER_AGENT).map_or(&[], |agent| agent.as_bytes()))
+    }
+
+    /// Takes bytes because Windows appends the computer's name, which need not be ASCII.
+    pub(super) fn parse(user_agent: &[u8]) -> Self {
+        let user_agent = String::from_utf8_lossy(user_agent).to_ascii_lowercase();
+        let product = user_agent.split(' ').next().unwrap_or_default();
+        let (name, version) = product.split_once('/').unwrap_or((product, ""));
+        let mut numbers = version.split(['.', '-']).map(|number| number.parse::<u32>().unwrap_or(0));
+        let version = (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0));
+        match name {
+            "privacyidea-cp" => Self::Windows,
+            "pam" | "privacyidea-pam" | "pam-privacyidea" => Self::Pam,
+            "pam-passkey" => Self::PamPasskey,
+            "freeradius" => Self::FreeRadius,
+            "privacyidea-keycloak" | "entraid-via-keycloak" if version <= (1, 8) => Self::LegacyJava,
+            "privacyidea-shibboleth" if version <= (1, 3) => Self::LegacyJava,
+            "privacyidea-adfs" | "privacyidea-ldap-proxy" | "simplesamlphp" | "privacyidea-simplesamlphp" => {
+                Self::SingleEncoding
+            }
+            _ => Self::Unknown,
+        }
+    }
+
+    /// Returns true if the plugin stores offline data for this kind of login. Sending it to any other plugin would
+    /// waste 100 OTPs.
+    pub(super) fn supports_offline(self, uses_webauthn: bool) -> bool {
+        matches!(self, Self::Windows | Self::Pam) || (self == Self::PamPasskey && uses_webauthn)
+    }
+}

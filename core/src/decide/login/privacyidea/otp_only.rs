@@ -1,0 +1,61 @@
+//! `otponly`: checks one token's OTP without its PIN.
+//!
+//! This needs the `triggerchallenge` permission, which already lets a service account log users in without the PIN.
+
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::auth_context::AuthContext;
+use crate::decide::directory::user::UserParams;
+use crate::decide::login::authorize::{LoginUser, may_log_in, restrict_token};
+use crate::decide::login::check_request::Check;
+use crate::decide::login::verdict::Verdict;
+use crate::decide::login::without_pin::{self, effective_token, is_usable_by};
+use crate::decide::policy_lookup::resolve_owner;
+use crate::decide::rights::require_user;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
+use crate::record::TokenType;
+use crate::user::Serial;
+
+/// Types that generate OTPs without a challenge. A type such as `spass` has nothing to check but its PIN.
+const SUPPORTED_TYPES: [TokenType; 6] = [
+    TokenType::Hmac,
+    TokenType::Totp,
+    TokenType::Motp,
+    TokenType::Tan,
+    TokenType::Yubikey,
+    TokenType::Yubico,
+];
+
+pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, LoginUser), Stop> {
+    if cx.facts.caller.administrator.is_none() {
+        return Err(Refusal::invalid("otponly", "requires a service account").into());
+    }
+    let serial = Serial::from(check.serial.as_deref().ok_or(Refusal::MissingParameter("serial"))?);
+    let otp = check.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
+    let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
+    let mut params = check.user.clone();
+    if params.user.is_empty() {
+        let owner = resolve_owner(cx, &token)?.ok_or(Refusal::MissingParameter("user"))?;
+        let realm = params.realm().unwrap_or(owner.realm.as_str()).to_owned();
+        params = UserParams { user: owner.login, realm: Some(realm), ..params };
+    }
+    let login_user = LoginUser::find(cx, &params)?;
+    require_user(cx, &TRIGGER_CHALLENGE, &params, &login_user.resolution)?;
+    let user = login_user.known().ok_or(Refusal::UnknownUser(params.user))?;
+    login_user.record_login(cx);
+    cx.note("otponly");
+    if !may_log_in(cx, &login_user)? {
+        return Ok((Verdict::default(), login_user));
+    }
+    let is_eligible = SUPPORTED_TYPES.contains(&effective_token(cx, &token).token_type)
+        && check.tokens(cx, Some(user))?.contains(&serial)
+        && is_usable_by(cx, user, &serial);
+    if !is_eligible {
+        cx.note_failure(FailureReason::NoMatchingToken);
+        return Ok((Verdict::default(), login_user));
+    }
+    let auth = AuthContext::new(cx, &check.source, Some(user));
+    let verdict = without_pin::check(cx, auth, &[serial], otp, None)?;
+    Ok((restrict_token(cx, &login_user, verdict)?, login_user))
+}
