@@ -77,7 +77,21 @@ install_nextest() {
 install_for_servers() {
     require oathtool:oathtool ykman:yubikey-manager openssl:openssl curl:curl script:bsdutils /bin/kill:procps \
         freeradius:freeradius aiosmtpd:python3-aiosmtpd slapd:slapd mariadbd:mariadb-server pgbouncer:pgbouncer \
+        samba:samba-ad-dc /usr/share/samba/setup/provision.ldif:samba-ad-provision ldbmodify:ldb-tools \
+        radclient:freeradius-utils radsecproxy:radsecproxy ip:iproute2 ocserv:ocserv openconnect:openconnect \
+        openvpn:openvpn /usr/lib/openvpn/radiusplugin.so:openvpn-auth-radius \
         '/usr/lib/postgresql/*/bin/initdb:postgresql' "${SERVERS_PYTHON[@]}"
+    install_privacyidea
+}
+
+# It gets its own environment, so that its many dependencies cannot conflict with those of other tools.
+install_privacyidea() {
+    local venv=$TOOLS_DIR/privacyidea requirements=.ci/privacyidea.txt
+    cmp --silent "$requirements" "$venv/installed.txt" && return
+    echo "will install from PyPI into $venv: the packages of $requirements"
+    [ -x "$venv/bin/pip" ] || python3 -m venv "$venv"
+    "$venv/bin/pip" install --quiet --disable-pip-version-check --requirement "$requirements"
+    cp "$requirements" "$venv/installed.txt"
 }
 
 install_for_web() {
@@ -96,6 +110,7 @@ install_for_deploy() {
         haproxy:haproxy promtool:prometheus nginx:nginx /usr/lib/nginx/modules/ngx_stream_module.so:libnginx-mod-stream \
         ip:iproute2 sshd:openssh-server pamtester:pamtester openvpn:openvpn eapol_test:eapoltest \
         freeradius:freeradius radclient:freeradius-utils /usr/lib/freeradius/rlm_rest.so:freeradius-rest \
+        '/lib/*/security/pam_radius_auth.so:libpam-radius-auth' \
         lintian:lintian man:man-db systemd-analyze:systemd dpkg-shlibdeps:dpkg-dev "${DEPLOY_PYTHON[@]}"
     [ -x "$TOOLS_DIR/bin/helm" ] || install_helm
 }

@@ -1,4 +1,7 @@
-"""Simulates privacyIDEA's plug-ins and linotpadm.py for `gateways.py`, rotating requests across the nodes."""
+"""Simulates privacyIDEA's plug-ins and linotpadm.py for `gateways.py`, rotating requests across the nodes.
+
+`cli/tests/it/privacyidea` checks the same kinds of requests against the real privacyIDEA.
+"""
 
 import base64
 import hashlib
@@ -42,6 +45,8 @@ class Plugin:
         reply = self.call("validate/check", **{"pass": password}, **fields)
         assert reply["result"] == {"status": True, "value": expected == "ACCEPT", "authentication": expected}, reply
         assert reply["detail"]["message"] and ("transaction_id" in reply["detail"]) == (expected == "CHALLENGE"), reply
+        if expected == "ACCEPT" and "user" in fields:
+            assert reply["detail"]["username"] == urllib.parse.unquote(fields["user"]), "ADFS compares the names"
         return reply
 
     def refill(self, item, password=""):
@@ -63,9 +68,10 @@ class SecurityKey:
         return client, hashlib.sha256(b"example.com").digest() + bytes([flags, 0, 0, 0, 0])
 
     def register(self, challenge):
-        client, data = self.parts("webauthn.create", challenge, 0x45)
+        """Registers as Windows does: the challenge undecoded, the bare domain as origin, and a map of indefinite length."""
+        client, data = self.parts("webauthn.create", base64url(challenge.encode()), 0x45, "example.com")
         data += bytes(17) + b"\x10" + self.id + self.cose
-        created = b"\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58" + bytes([len(data)]) + data
+        created = b"\xbf\x63fmt\x64none\x67attStmt\xa0\x68authData\x58" + bytes([len(data)]) + data + b"\xff"
         return {
             "credential_id": base64url(self.id),
             "clientDataJSON": base64.b64encode(client),
@@ -94,7 +100,9 @@ def codes(nodes, plugin):
     (offer,) = plugin.check("CHALLENGE", PIN, user="ida")["detail"]["multi_challenge"]
     assert (offer["type"], offer["serial"], offer["client_mode"]) == ("hotp", "ida", "interactive"), offer
     plugin.check("ACCEPT", nodes.otp("ida"), user="ida", state=offer["transaction_id"])
-    Plugin(nodes, "FreeRADIUS").check("ACCEPT", urllib.parse.quote(nodes.password_of("ida")), user="ida%40office")
+    perl, java = Plugin(nodes, "FreeRADIUS"), Plugin(nodes, "entraid-via-keycloak/1.8.0")
+    perl.check("ACCEPT", urllib.parse.quote(nodes.password_of("ida"), safe="&+="), user="ida@office")
+    java.check("ACCEPT", urllib.parse.quote_plus(nodes.password_of("ida")), user="ida%40office", realm="office")
     form = {"user": "ida", "pass": nodes.password_of("ida")}
     assert [plugin.call("validate/radiuscheck", **form)["status"] for _ in range(2)] == [204, 400]
 
@@ -126,7 +134,7 @@ def phones(nodes, plugin):
         reply = plugin.call("validate/triggerchallenge", user="ida")
         modes = {entry["client_mode"]: entry for entry in reply["detail"]["multi_challenge"]}
         assert reply["result"]["value"] == 2 and modes["poll"]["type"] == "push" and "interactive" in modes, reply
-        return {"user": "ida", "transaction_id": reply["detail"]["transaction_id"]}, modes["poll"]["message"][-1]
+        return {"user": "ida", "transaction_id": reply["detail"]["transaction_id"]}, modes["poll"]["presence_answer"]
 
     def poll():
         reply = plugin.call("validate/polltransaction", get=True, transaction_id=login["transaction_id"])
@@ -157,7 +165,7 @@ def first_logins(nodes, plugin):
     nodes.policy("first", "enrollment", "autoenrollment=fido2", "lea")
     key, (offer,) = SecurityKey(), plugin.check("CHALLENGE", PIN, user="lea")["detail"]["multi_challenge"]
     named = {name: offer[name] for name in ("transaction_id", "serial", "type")}
-    plugin.check("ACCEPT", user="lea", **named, **key.register(offer["passkey_registration"]["challenge"]))
+    Plugin(nodes, WINDOWS).check("ACCEPT", user="lea", **named, **key.register(offer["passkey_registration"]["challenge"]))
     return key
 
 

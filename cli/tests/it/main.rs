@@ -22,13 +22,18 @@ mod imports;
 mod key_rotation;
 mod lists;
 mod log;
+#[path = "../../../connectors/tests/it/mail_server.rs"]
+mod mail_server;
 mod mock_yubico;
 mod operator;
 mod outage;
 mod partial_results;
 mod phones;
 mod policies;
+mod privacyidea;
+mod providers;
 mod provision;
+mod realm_aliases;
 mod resolvers;
 mod sessions;
 mod sms_and_email;
