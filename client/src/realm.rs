@@ -27,6 +27,12 @@ pub struct Realm {
     pub is_admin: bool,
 }
 
+#[derive(Deserialize)]
+struct RealmAliases {
+    #[serde(default)]
+    aliases: Vec<String>,
+}
+
 impl Client {
     /// Lists the realms, sorted by name (`/system/getRealms`).
     pub async fn list_realms(&self) -> Result<Vec<Realm>, ClientError> {
@@ -41,6 +47,26 @@ impl Client {
         let resolvers = resolvers.join(",");
         let reply = self.post("/system/setRealm", &[("realm", name), ("resolvers", &resolvers)]).await?;
         reply.expect_true()
+    }
+
+    /// Returns the aliases of each realm, by realm name (`/system/getRealms`).
+    pub async fn realm_aliases(&self) -> Result<BTreeMap<String, Vec<String>>, ClientError> {
+        let by_name: BTreeMap<String, RealmAliases> =
+            self.get("/system/getRealms", &[]).await?.into_value()?;
+        Ok(by_name.into_iter().map(|(name, realm)| (name, realm.aliases)).collect())
+    }
+
+    /// Adds and removes aliases (`/system/changeRealmAliases`, Tessera only). Returns the realm's aliases.
+    pub async fn change_realm_aliases(
+        &self,
+        name: &str,
+        add: &[&str],
+        remove: &[&str],
+    ) -> Result<Vec<String>, ClientError> {
+        let (add, remove) = (add.join(","), remove.join(","));
+        self.post("/system/changeRealmAliases", &[("realm", name), ("add", &add), ("remove", &remove)])
+            .await?
+            .into_value()
     }
 
     /// Deletes a realm (`/system/delRealm`). Returns false if it does not exist.

@@ -311,6 +311,7 @@ POST /system/delProvider              type=sms&name=x
 POST /system/setDefaultProvider       type=sms&name=x
 POST /system/setResolver              name=other&type=passwdresolver&fileName=/none
 POST /system/setRealm                 realm=x&resolvers=none
+POST /system/changeRealmAliases       realm=people&remove=x
 POST /system/setDefaultRealm          realm=people
 POST /system/setSupport               license=x
 POST /system/setupSecurityModule

@@ -17,9 +17,10 @@ use std::time::{Duration, Instant};
 use http::StatusCode;
 use http::header::{HeaderValue, RETRY_AFTER};
 use sha2::{Digest as _, Sha256};
+use tessera_core::configuration::Configuration;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::LoginSubject;
-use tessera_core::settings::Settings;
+use tessera_core::user::RealmName;
 use tessera_core::user_input::to_nfc;
 
 use self::refunds::Refunds;
@@ -102,14 +103,16 @@ pub(crate) fn is_selfservice_credential_path(path: &str) -> bool {
 
 /// Derives a rate limit key from the request's parameters. Keying on the resolved user is more accurate, but the
 /// lookup happens too late to stop a flood.
-fn request_key(path: &str, params: &Params, user: &UserParams, settings: &Settings) -> Option<LimitKey> {
+fn request_key(
+    path: &str,
+    params: &Params,
+    user: &UserParams,
+    configuration: &Configuration,
+) -> Option<LimitKey> {
     let user = || {
-        let parsed = user.parse(settings.split_at_sign())?;
-        let realm = match parsed.realm {
-            Some(realm) => realm.to_owned(),
-            None => settings.default_realm().map_or_else(String::new, |realm| realm.to_string()),
-        };
-        Some(name_key("user", &[parsed.login, &realm]))
+        let parsed = user.parse(configuration)?;
+        let realm = parsed.realm.or_else(|| configuration.settings.default_realm());
+        Some(name_key("user", &[parsed.login, realm.as_ref().map_or("", RealmName::as_str)]))
     };
     let serial = || params.non_empty("serial").map(|serial| name_key("serial", &[serial]));
     let challenge = || {
@@ -191,11 +194,11 @@ impl FailureLimiter {
         path: &str,
         params: &Params,
         user: &UserParams,
-        settings: &Settings,
+        configuration: &Configuration,
     ) -> Vec<LimitKey> {
         let mut keys = client.to_vec();
         if !keys.is_empty()
-            && let Some(name) = request_key(path, params, user, settings)
+            && let Some(name) = request_key(path, params, user, configuration)
         {
             keys.push(name);
             let aliases = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
@@ -206,8 +209,13 @@ impl FailureLimiter {
 
     /// Returns the keys for a RADIUS login. The RADIUS client's address is left out, so that an attacker cannot get the
     /// whole client blocked by sending guesses through it.
-    pub fn radius_keys(&self, client: &[LimitKey], user: &UserParams, settings: &Settings) -> Vec<LimitKey> {
-        let mut keys = self.request_keys(client, "/validate/check", &Params::default(), user, settings);
+    pub fn radius_keys(
+        &self,
+        client: &[LimitKey],
+        user: &UserParams,
+        configuration: &Configuration,
+    ) -> Vec<LimitKey> {
+        let mut keys = self.request_keys(client, "/validate/check", &Params::default(), user, configuration);
         keys.retain(|key| !matches!(key, LimitKey::Client(..)));
         keys
     }

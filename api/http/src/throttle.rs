@@ -91,13 +91,7 @@ pub(crate) fn begin(
         && (!endpoint.is_page || parts.method == Method::POST)
         && (!rate_limit::is_selfservice_credential_path(path) || has_guess());
     let keys = match is_guess {
-        true => shared.failures.request_keys(
-            &networks,
-            path,
-            params,
-            &user_params(params),
-            &configuration.settings,
-        ),
+        true => shared.failures.request_keys(&networks, path, params, &user_params(params), configuration),
         false => Vec::new(),
     };
     (LimitState::new(networks, &keys), keys)

@@ -25,13 +25,14 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 14] = [
+const EXTENSIONS: [&str; 15] = [
     "/admin/endsessions",
     "/admin/invite",
     "/admin/verify",
     "/admin/why",
     "/audit/key",
     "/audit/trail",
+    "/system/changeRealmAliases",
     "/system/doctor",
     "/system/explainPolicy",
     "/system/getPolicy/{file}",

@@ -1,5 +1,6 @@
 //! `tessera realm`: realms and the default realm.
 
+use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, ClientError, ShowRequest, TokenRow, passwd_resolver_spec};
@@ -17,6 +18,11 @@ pub(crate) enum Realm {
     /// Create or replace a realm.
     #[command(after_help = "Example:\n  tessera realm set demo --resolver files --resolver staff")]
     Set(Set),
+    /// Show, add or remove a realm's aliases, such as its Windows domain.
+    #[command(
+        after_help = "Examples:\n  tessera realm alias demo --add CORP --add corp.example\n  tessera realm alias demo"
+    )]
+    Alias(Alias),
     /// Delete a realm; its tokens are kept but removed from the realm.
     #[command(after_help = "Example:\n  tessera realm delete demo")]
     Delete(Delete),
@@ -34,6 +40,18 @@ pub(crate) struct Set {
     /// Resolver name or full specification; repeat in search order
     #[arg(long, required = true, value_name = "RESOLVER")]
     resolver: Vec<String>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Alias {
+    /// Realm name
+    name: String,
+    /// Alias to add; may be repeated
+    #[arg(long, value_name = "ALIAS")]
+    add: Vec<String>,
+    /// Alias to remove; may be repeated
+    #[arg(long, value_name = "ALIAS")]
+    remove: Vec<String>,
 }
 
 #[derive(Args, Debug)]
@@ -59,6 +77,7 @@ impl Realm {
         match self {
             Self::List => list(client, format).await,
             Self::Set(set) => set.run(client, format).await,
+            Self::Alias(alias) => alias.run(client, format).await,
             Self::Delete(delete) => {
                 if delete.confirmation.needs_prompt() {
                     delete.confirmation.confirm(&deletion_prompt(client, &delete.name).await?)?;
@@ -81,8 +100,8 @@ pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -
     if name.trim().is_empty() || name.contains(['*', '?', ',', ':', '\'', '"']) {
         return Ok(());
     }
-    let Ok(realms) = client.list_realms().await else { return Ok(()) };
-    let is_known = realms.iter().any(|realm| has_name(&realm.name, name));
+    let Ok(realms) = client.realm_aliases().await else { return Ok(()) };
+    let is_known = realms.keys().chain(realms.values().flatten()).any(|realm| has_name(realm, name));
     if is_known { Ok(()) } else { not_found::report(format, &format!("realm {name} not found")) }
 }
 
@@ -129,13 +148,20 @@ async fn count_tokens(client: &Client, name: &str) -> Result<TokenCount, ClientE
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let realms = client.list_realms().await?;
+    let aliases = client.realm_aliases().await?;
+    let aliases_of = |name: &str| aliases.get(name).cloned().unwrap_or_default();
     match format {
         Format::Json => {
             let realms: Vec<Value> = realms
                 .iter()
                 .map(|realm| {
-                    let (default, admin) = (realm.is_default, realm.is_admin);
-                    json!({ "name": realm.name, "resolvers": realm.resolvers, "default": default, "admin": admin })
+                    json!({
+                        "name": realm.name,
+                        "resolvers": realm.resolvers,
+                        "default": realm.is_default,
+                        "admin": realm.is_admin,
+                        "aliases": aliases_of(&realm.name),
+                    })
                 })
                 .collect();
             output::json(&realms)
@@ -148,9 +174,10 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
                     mark(realm.is_default),
                     mark(realm.is_admin),
                     format_resolvers(&realm.resolvers),
+                    aliases_of(&realm.name).join(", "),
                 ]
             });
-            output::table(&["NAME", "DEFAULT", "ADMIN", "RESOLVERS"], rows);
+            output::table(&["NAME", "DEFAULT", "ADMIN", "RESOLVERS", "ALIASES"], rows);
             Ok(())
         }
     }
@@ -163,6 +190,24 @@ impl Set {
         client.set_realm(&self.name, &specs).await?;
         let value = json!({ "name": self.name, "resolvers": specs });
         output::result(format, &format!("realm {} set", self.name), &value)
+    }
+}
+
+impl Alias {
+    async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let name = self.name.trim().to_lowercase();
+        let add: Vec<&str> = self.add.iter().map(String::as_str).collect();
+        let remove: Vec<&str> = self.remove.iter().map(String::as_str).collect();
+        let aliases = if add.is_empty() && remove.is_empty() {
+            client.realm_aliases().await?.remove(&name).with_context(|| format!("realm {name} not found"))?
+        } else {
+            client.change_realm_aliases(&name, &add, &remove).await?
+        };
+        let text = match aliases.is_empty() {
+            true => format!("realm {name} has no aliases"),
+            false => format!("aliases of realm {name}: {}", aliases.join(", ")),
+        };
+        output::result(format, &text, &json!({ "name": name, "aliases": aliases }))
     }
 }
 

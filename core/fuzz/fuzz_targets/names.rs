@@ -4,6 +4,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
+use tessera_core::configuration::Configuration;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::set_properties::TokenProperty;
 use tessera_core::resolver_name::{parse_spec, spec};
@@ -11,12 +12,14 @@ use tessera_core::settings::{check, parse_duration};
 use tessera_core::user::RealmName;
 use tessera_core::wildcard::matches_pattern;
 
-fuzz_target!(|input: (String, String, String, bool)| {
-    let (user, realm, res_conf, split) = input;
+fuzz_target!(|input: (String, String, String)| {
+    let (user, realm, res_conf) = input;
     let params = UserParams { user: user.clone(), realm: Some(realm.clone()), res_conf: Some(res_conf) };
-    if let Some(parsed) = params.parse(split) {
+    let realms = [(RealmName::from("a"), Default::default())].into();
+    let configuration = Configuration { realms, ..Configuration::default() };
+    if let Some(parsed) = params.parse(&configuration) {
         assert!(user.contains(parsed.login));
-        assert!(parsed.realm.is_none_or(|name| user.contains(name) || realm.contains(name)));
+        assert!(params.realm().is_none_or(|name| parsed.realm == Some(RealmName::normalized(name))));
     }
     if let Ok(name) = RealmName::parse(&realm) {
         assert_eq!(RealmName::parse(name.as_str()).as_ref(), Ok(&name));

@@ -29,10 +29,9 @@ impl Request for RejectedRequest {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Infallible, Stop> {
         cx.audit.serial = self.serial.as_str().into();
-        if let Some(user) = self.user.parse(true) {
+        if let Some(user) = self.user.parse(&cx.view.configuration()) {
             cx.audit.user = user.login.into();
-            cx.audit.realm =
-                user.realm.map(RealmName::normalized).as_ref().map_or("", RealmName::as_str).into();
+            cx.audit.realm = user.realm.as_ref().map_or("", RealmName::as_str).into();
         }
         Err(Stop::Refuse(self.refusal.clone()))
     }

@@ -1,6 +1,7 @@
 //! Resolvers, realms and user lists.
 
 pub mod realm;
+pub mod realm_aliases;
 pub mod resolver;
 pub mod resolver_overview;
 pub mod resolver_users;

@@ -24,6 +24,7 @@ mod no_realm;
 mod otppin;
 mod phones;
 mod radius_clients;
+mod realm_aliases;
 mod revocation;
 mod rights;
 mod selfservice;

@@ -176,7 +176,7 @@ fn non_utf8_request_is_noted_in_the_audit_log() {
 /// Each lookup may require a directory search, so the two lookups run concurrently.
 #[test]
 fn only_accented_names_need_a_second_lookup() {
-    for (login, questions) in [("alice ", 1), ("nobody", 1), ("corp\\nobody ", 1), ("m\u{fc}ller", 2)] {
+    for (login, questions) in [("alice ", 1), ("nobody", 1), ("corp\\alice ", 1), ("m\u{fc}ller", 2)] {
         let mut state = TestState::with_users();
         assert!(!check(&mut state, login, "870 581"));
         let lookups =

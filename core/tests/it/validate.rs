@@ -107,7 +107,7 @@ fn lengths_are_reported_only_on_success_and_if_requested() {
 
 #[test]
 fn user_must_exist_in_the_realm() {
-    for user in ["mallory", "alice@lab", "alice@nowhere", "carol", "Alice"] {
+    for user in ["mallory", "alice@lab", "mallory@nowhere", "carol", "Alice"] {
         let mut state = alice_with_token();
         expect(&mut state, user, "pin870581", false, "User not found");
         state.set("PassOnUserNotFound", "true");

@@ -134,6 +134,7 @@ fn system(table: RouteTable) -> RouteTable {
         Post "/system/setRealm", needs(&access::WRITE) => realm::{set_realm, SET_REALM};
         Any "/system/getRealms", needs(&access::READ) => realm::{get_realms, GET_REALMS};
         Post "/system/delRealm", needs(&access::WRITE) => realm::{del_realm, DEL_REALM};
+        Post "/system/changeRealmAliases", needs(&access::WRITE) => realm::{change_aliases, CHANGE_ALIASES};
         Post "/system/setDefaultRealm", needs(&access::WRITE)
             => realm::{set_default_realm, SET_DEFAULT_REALM};
         Any "/system/getDefaultRealm", needs(&access::READ) => realm::{get_default_realm, GET_DEFAULT_REALM};

@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use tessera_core::record::{SettingV1, SettingValue};
+use tessera_core::settings::Settings;
 use tessera_core::user::SettingKey;
 
 use super::*;
@@ -17,7 +18,7 @@ fn keys_for(limiter: &FailureLimiter, client: &str, query: &str) -> Vec<LimitKey
         "/validate/check",
         &params(query),
         &user(query),
-        &settings(),
+        &configuration(),
     )
 }
 
@@ -34,16 +35,18 @@ fn user(query: &str) -> UserParams {
     }
 }
 
-fn settings() -> Settings {
+fn configuration() -> Configuration {
     let value = SettingValue::Plain("corp".into());
     let mut settings = Settings::default();
     let record = SettingV1 { value, kind: "".into(), description: "".into() };
     settings.insert(SettingKey::from("DefaultRealm"), Arc::new(record));
-    settings
+    let realms = [("corp".into(), Arc::default())].into();
+    let realm_aliases = [("corp.example".into(), "corp".into())].into();
+    Configuration { settings, realms, realm_aliases, ..Configuration::default() }
 }
 
 fn key_for(path: &str, query: &str) -> Option<LimitKey> {
-    request_key(path, &params(query), &user(query), &settings())
+    request_key(path, &params(query), &user(query), &configuration())
 }
 
 #[test]
@@ -56,6 +59,8 @@ fn all_spellings_of_a_user_share_a_key() {
         "user=alice&realm=corp%20%20",
         "user=%20ALICE%20",
         "user=alice&x=1",
+        "user=alice%40corp.example",
+        "user=alice%40corp&realm=corp.example",
     ] {
         assert_eq!(key_for("/validate/check", query), alice, "{query}");
     }

@@ -3,6 +3,8 @@
 //! [`UserParams::parse`] splits the parameters without any lookup. The lookup then queries all of the realm's resolvers
 //! concurrently and evaluates the results in resolver order.
 
+mod params;
+
 use std::sync::Arc;
 
 use super::{LoginMatch, match_login, prefetch_login};
@@ -11,38 +13,19 @@ use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Identity;
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::{ADMIN_REALM, name_of};
+use crate::resolver_name::{ADMIN_REALM, is_active_directory, name_of};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 use crate::user_input::{has_single_form, to_nfc};
 
+pub use self::params::{ParsedUser, UserParams, split_login};
 pub(crate) use super::resolver_ref;
 pub(crate) use super::users_by_id;
 pub use super::{UserLookup, search_users, user_by_id, user_by_login};
 
-/// The raw parameters that identify a user. Empty strings count as absent.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct UserParams {
-    /// `user`: a login name, optionally qualified with a realm.
-    pub user: String,
-    pub realm: Option<String>,
-    /// `resConf`: a resolver name, possibly followed by its specification in brackets.
-    pub res_conf: Option<String>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ParsedUser<'a> {
-    pub login: &'a str,
-    /// The realm from the parameter or from the login; `None` means the default realm.
-    pub realm: Option<&'a str>,
-    /// The resolver name from `resConf`.
-    pub resolver: Option<&'a str>,
-    pub has_realm_param: bool,
-}
-
 /// The user named in a request, who may not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestUser {
-    /// The login name without the realm.
+    /// The login name, which keeps a domain part that does not name the realm.
     pub login: String,
     /// The realm from the parameter or login name, or else the default realm, if any.
     pub realm: Option<RealmName>,
@@ -52,12 +35,14 @@ pub struct RequestUser {
 pub struct KnownUser {
     /// The resolver's canonical login name. Several spellings may match the same user.
     pub login: String,
-    /// The login name as submitted, without the realm.
+    /// The spelling that the resolvers matched.
     pub submitted_login: String,
+    /// Whether the spelling includes a Windows domain that is not needed to identify the user.
+    pub has_redundant_domain: bool,
     /// The lowercase login name, if the resolver is case-insensitive.
     pub lowercase_login: Option<String>,
     pub realm: RealmName,
-    /// The realm name for display: as submitted, or else as stored.
+    /// The realm name for display: as spelled in the realm parameter, or else as stored.
     pub display_realm: String,
     /// The resolver and user id. The last resolver wins if several have the same user id.
     pub owner: Owner,
@@ -76,75 +61,6 @@ pub enum UserResolution {
     Known(KnownUser),
 }
 
-impl UserParams {
-    #[must_use]
-    pub fn login(user: &str) -> Self {
-        Self { user: user.to_owned(), ..Self::default() }
-    }
-
-    /// Returns the realm parameter unless it is missing or empty.
-    #[must_use]
-    pub fn realm(&self) -> Option<&str> {
-        self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty())
-    }
-
-    /// Returns the resolver name from `resConf`: the part before the first parenthesis.
-    #[must_use]
-    pub fn resolver(&self) -> Option<&str> {
-        let text = self.res_conf.as_deref()?;
-        let name = text.split_once('(').map_or(text, |(name, _)| name).trim();
-        (!name.is_empty()).then_some(name)
-    }
-
-    /// Splits the parameters. Returns `None` if there is no user.
-    ///
-    /// The login name is not split if there is a realm parameter or `split_at_sign` is off. Surrounding whitespace,
-    /// which autocompleting keyboards add, is trimmed.
-    #[must_use]
-    pub fn parse(&self, split_at_sign: bool) -> Option<ParsedUser<'_>> {
-        if self.user.is_empty() {
-            return None;
-        }
-        let realm_param = self.realm();
-        let (login, realm) = match realm_param {
-            Some(realm) => (self.user.as_str(), Some(realm)),
-            None if split_at_sign => split_login(&self.user),
-            None => (self.user.as_str(), None),
-        };
-        let realm = realm.filter(|realm| !realm.trim().is_empty());
-        Some(ParsedUser {
-            login: login.trim(),
-            realm,
-            resolver: self.resolver(),
-            has_realm_param: realm_param.is_some(),
-        })
-    }
-}
-
-/// Parses `login@realm` (splitting at the last `@`) or, failing that, `realm\login` (at the first backslash).
-#[must_use]
-pub fn split_login(text: &str) -> (&str, Option<&str>) {
-    if let Some((login, realm)) = text.rsplit_once('@') {
-        return (login, Some(realm));
-    }
-    match text.split_once('\\') {
-        Some((realm, login)) => (login, Some(realm)),
-        None => (text, None),
-    }
-}
-
-impl ParsedUser<'_> {
-    /// Splits the login name again, treating the part after the last `@` as the realm. Used if the first lookup fails.
-    #[must_use]
-    fn resplit(self) -> Option<Self> {
-        if self.has_realm_param || self.resolver.is_some() {
-            return None;
-        }
-        let (login, realm) = self.login.rsplit_once('@')?;
-        Some(ParsedUser { login: login.trim_end(), realm: Some(realm), ..self })
-    }
-}
-
 impl KnownUser {
     /// Creates a user from a resolver entry. `submitted` is the login name as spelled in the request.
     #[must_use]
@@ -155,6 +71,7 @@ impl KnownUser {
         Self {
             login,
             submitted_login: submitted.to_owned(),
+            has_redundant_domain: false,
             lowercase_login,
             realm,
             display_realm,
@@ -162,6 +79,11 @@ impl KnownUser {
             aliases: Vec::new(),
             entry,
         }
+    }
+
+    /// Returns the name to send to an upstream server, which may not recognize the user under a Windows domain.
+    pub(crate) fn upstream_login(&self) -> &str {
+        if self.has_redundant_domain { &self.login } else { &self.submitted_login }
     }
 
     /// Returns the user's identity in each resolver that matched.
@@ -211,28 +133,47 @@ impl UserResolution {
 /// Looks up the request's user and records them in the audit row. An unknown user is not an error.
 pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolution, Stop> {
     let configuration = cx.view.configuration();
-    let Some(parsed) = params.parse(configuration.settings.split_at_sign()) else {
+    let Some(parsed) = params.parse(&configuration) else {
         if let Some(realm) = params.realm() {
-            cx.audit.realm = RealmName::normalized(realm).as_str().into();
+            cx.audit.realm = configuration.canonical_realm(realm).as_str().into();
         }
         return Ok(UserResolution::NoUser);
     };
-    let realm = match parsed.realm {
-        Some(name) => Some(RealmName::normalized(name)),
-        None => configuration.settings.default_realm(),
-    };
-    let mut resolution = find(cx, &configuration, &parsed, realm)?;
+    let mut resolution = find(cx, &configuration, &parsed)?;
     if matches!(resolution, UserResolution::Unknown(_))
-        && let Some(second) = parsed.resplit()
+        && let Some(second) = resplit(&configuration, params, &parsed)
     {
-        let realm =
-            second.realm.map(RealmName::normalized).filter(|name| configuration.realms.contains_key(name));
-        if realm.is_some() {
-            resolution = find(cx, &configuration, &second, realm)?;
-        }
+        resolution = find(cx, &configuration, &second)?;
+    }
+    if let (UserResolution::Known(user), Some(submitted)) = (&mut resolution, params.realm())
+        && submitted.eq_ignore_ascii_case(user.realm.as_str())
+    {
+        submitted.clone_into(&mut user.display_realm);
     }
     audit_user(cx, &resolution);
     Ok(resolution)
+}
+
+/// Splits a name that was not found at a remaining `@realm`. LinOTP does this even if `splitAtSign` is off.
+fn resplit<'a>(
+    configuration: &Configuration,
+    params: &'a UserParams,
+    parsed: &ParsedUser<'a>,
+) -> Option<ParsedUser<'a>> {
+    if params.realm().is_some() || parsed.resolver.is_some() {
+        return None;
+    }
+    let full_name = params.split_unknown_domain(configuration).map_or(parsed.login, |(login, _)| login);
+    let (login, domain) = full_name.rsplit_once('@')?;
+    let realm = configuration.find_realm(domain)?;
+    let is_realm_qualified = realm == RealmName::normalized(domain);
+    Some(ParsedUser {
+        full_name,
+        login: login.trim_end(),
+        realm: Some(realm),
+        resolver: None,
+        is_realm_qualified,
+    })
 }
 
 /// Records the canonical login name, which audit searches use, and also the submitted spelling if it differs.
@@ -251,54 +192,93 @@ fn audit_user(cx: &mut Context<'_>, resolution: &UserResolution) {
     cx.audit.realm = realm.map_or("", RealmName::as_str).into();
 }
 
-/// Looks up a login name in all of a realm's resolvers. It must resolve to exactly one user id.
+/// Looks up a user in one realm, with and without the domain part.
 fn find(
     cx: &mut Context<'_>,
     configuration: &Configuration,
     parsed: &ParsedUser<'_>,
-    realm: Option<RealmName>,
 ) -> Result<UserResolution, Stop> {
+    let realm = parsed.realm.clone().or_else(|| configuration.settings.default_realm());
     let realm = realm.or_else(|| realm_of_resolver(configuration, parsed.resolver?));
-    let request_user = |realm| RequestUser { login: to_nfc(parsed.login).into_owned(), realm };
-    let unknown = |realm| UserResolution::Unknown(request_user(realm));
-    let Some(name) = realm else { return Ok(unknown(None)) };
-    let Some(record) = configuration.realms.get(&name).filter(|_| !parsed.login.is_empty()) else {
-        return Ok(unknown(Some(name)));
+    let request_user = || RequestUser { login: to_nfc(parsed.login).into_owned(), realm: realm.clone() };
+    let stored = realm.as_ref().and_then(|name| configuration.realms.get_key_value(name));
+    let Some((name, record)) = stored.filter(|_| !parsed.login.is_empty()) else {
+        return Ok(UserResolution::Unknown(request_user()));
     };
     let is_selected =
         |spec: &&ResolverSpec| parsed.resolver.is_none_or(|name| name.eq_ignore_ascii_case(name_of(spec)));
-    let resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_selected).collect();
-    // Prefetching only helps if there is more than one query.
-    if resolvers.len() > 1 || !has_single_form(parsed.login) {
-        prefetch_login(cx, &resolvers, parsed.login)?;
+    let mut resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_selected).collect();
+    let is_windows_domain = |spec: &ResolverSpec| {
+        configuration.sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
+    };
+    let (first, fallback) = parsed.lookup_order();
+    let mut resolution = find_spelling(cx, name, &mut resolvers, first)?;
+    match (&resolution, fallback) {
+        (None, Some(fallback)) => resolution = find_spelling(cx, name, &mut resolvers, fallback)?,
+        // If the realm is named after a DNS domain, `login@realm` can also be another user's principal name.
+        (Some(UserResolution::Known(user)), Some(full_name))
+            if parsed.is_realm_qualified && name.as_str().contains('.') =>
+        {
+            resolvers.retain(|spec| is_windows_domain(spec));
+            let is_same_user =
+                |other| matches!(other, UserResolution::Known(other) if user.matches_owner(&other.owner));
+            if !find_spelling(cx, name, &mut resolvers, full_name)?.is_none_or(is_same_user) {
+                return Ok(UserResolution::Ambiguous(request_user()));
+            }
+        }
+        _ => {}
     }
+    if let Some(UserResolution::Known(user)) = &mut resolution {
+        user.has_redundant_domain = split_login(&user.submitted_login).1.is_some()
+            && matches!(record.resolvers.as_slice(), [only] if is_windows_domain(only));
+    }
+    Ok(resolution.unwrap_or_else(|| UserResolution::Unknown(request_user())))
+}
+
+/// Looks up one spelling, which must resolve to exactly one user id. Returns `None` if no resolver knows it.
+///
+/// Removes unavailable resolvers from the list, so that the next spelling does not wait for them again.
+fn find_spelling(
+    cx: &mut Context<'_>,
+    realm: &RealmName,
+    resolvers: &mut Vec<&ResolverSpec>,
+    login: &str,
+) -> Result<Option<UserResolution>, Stop> {
+    // Prefetching only helps if there is more than one query.
+    if resolvers.len() > 1 || !has_single_form(login) {
+        prefetch_login(cx, resolvers, login)?;
+    }
+    let ambiguous = || {
+        UserResolution::Ambiguous(RequestUser {
+            login: to_nfc(login).into_owned(),
+            realm: Some(realm.clone()),
+        })
+    };
     let mut found: Option<(Owner, Arc<UserEntry>)> = None;
-    let mut aliases = Vec::new();
-    for spec in resolvers {
-        let entry = match match_login(cx, spec, parsed.login)? {
+    let (mut aliases, mut unavailable) = (Vec::new(), Vec::new());
+    for &spec in &*resolvers {
+        let entry = match match_login(cx, spec, login)? {
             LoginMatch::One(UserLookup::Entry(entry)) => entry,
-            LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable) => continue,
+            LoginMatch::One(UserLookup::Absent) => continue,
+            LoginMatch::One(UserLookup::Unavailable) => {
+                unavailable.push(spec);
+                continue;
+            }
             // The caller could be any of the users with this name.
-            LoginMatch::Ambiguous => return Ok(UserResolution::Ambiguous(request_user(Some(name)))),
+            LoginMatch::Ambiguous => return Ok(Some(ambiguous())),
         };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         if let Some((earlier, _)) = found.replace((owner, entry)) {
             if found.as_ref().is_some_and(|(now, _)| now.user_id != earlier.user_id) {
-                return Ok(UserResolution::Ambiguous(request_user(Some(name))));
+                return Ok(Some(ambiguous()));
             }
             aliases.push(earlier);
         }
     }
-    Ok(match found {
-        Some((owner, entry)) => {
-            let mut user = KnownUser { aliases, ..KnownUser::new(entry, owner, name, parsed.login) };
-            if let Some(typed) = parsed.realm {
-                typed.trim().clone_into(&mut user.display_realm);
-            }
-            UserResolution::Known(user)
-        }
-        None => unknown(Some(name)),
-    })
+    resolvers.retain(|spec| !unavailable.contains(spec));
+    Ok(found.map(|(owner, entry)| {
+        UserResolution::Known(KnownUser { aliases, ..KnownUser::new(entry, owner, realm.clone(), login) })
+    }))
 }
 
 /// Returns the first realm that contains the resolver, for requests with `resConf` but no realm.

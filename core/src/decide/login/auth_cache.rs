@@ -10,7 +10,7 @@ use super::check_request::Check;
 use super::idempotency::fingerprint;
 use super::verdict::{UsedToken, Verdict};
 use super::without_pin::{effective_token, is_usable_by};
-use crate::context::{Context, RADIUS_CLIENTS_LEVEL, format_level};
+use crate::context::{ALIASES_LEVEL, Context, RADIUS_CLIENTS_LEVEL, format_level};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
@@ -52,7 +52,13 @@ impl<'a> CacheSlot<'a> {
         let auth = AuthContext::new(cx, &check.source, Some(user));
         let origin = [auth.radius_client, auth.station].map(Option::unwrap_or_default);
         let caller = serde_json::json!([auth.client, origin, user.owner]).to_string();
-        let hash = cx.facts.keyring.fingerprint(fingerprint(check, &caller).expose().as_bytes())?;
+        let mut request = check.clone();
+        // All spellings of a name share one slot, and therefore one limit on repeats.
+        if format_level(cx) >= ALIASES_LEVEL {
+            request.user.user.clone_from(&user.login);
+            request.user.realm = Some(user.realm.to_string());
+        }
+        let hash = cx.facts.keyring.fingerprint(fingerprint(&request, &caller).expose().as_bytes())?;
         Ok(Some(Self {
             key: Key::CachedLogin(HEXLOWER.encode(&hash).into()),
             rule,

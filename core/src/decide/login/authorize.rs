@@ -1,6 +1,7 @@
 //! Applies `authorization` policies to a login: the realm to search, whether the user and token are allowed, and the
 //! details returned to the client.
 
+use super::setrealm;
 pub use super::verdict::{LoginDetail, SuccessDetail};
 use super::verdict::{UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
@@ -17,7 +18,7 @@ use crate::decide::policy_lookup::{
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authorization::{
-    AUTHORIZE, DETAIL_ON_FAIL, DETAIL_ON_SUCCESS, SERIAL, SETREALM, TOKENTYPE,
+    AUTHORIZE, DETAIL_ON_FAIL, DETAIL_ON_SUCCESS, SERIAL, TOKENTYPE,
 };
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::value::{ActionValue, words};
@@ -62,24 +63,20 @@ impl LoginUser {
     /// once, and never for administrators.
     pub(crate) fn find(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
         let login_user = Self { resolution: identify(cx, params)?, ..Self::anonymous(cx) };
-        let login = match &login_user.resolution {
+        let (submitted, canonical) = match &login_user.resolution {
             UserResolution::NoUser => return Ok(login_user),
-            UserResolution::Known(user) => user.submitted_login.clone(),
-            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => user.login.clone(),
+            UserResolution::Known(user) => (&user.submitted_login, &user.login),
+            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => (&user.login, &user.login),
         };
         let target = login_user.policy_subject();
         if target.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
             return Ok(login_user);
         }
-        let Some(realm) = value(cx, &SETREALM, target)?.filter(|realm| !realm.trim().is_empty()) else {
-            return Ok(login_user);
+        let mapped = match setrealm::map_unknown_domain(cx, params, &login_user.resolution)? {
+            Some(mapped) => Some(mapped),
+            None => setrealm::map_user(cx, params, target, &[submitted, canonical, params.user.trim()])?,
         };
-        if target.realm == Some(&RealmName::normalized(&realm)) {
-            return Ok(login_user);
-        }
-        let mapped_params =
-            UserParams { user: login, realm: Some(realm.into()), res_conf: params.res_conf.clone() };
-        Ok(Self { resolution: identify(cx, &mapped_params)?, ..login_user })
+        Ok(Self { resolution: mapped.unwrap_or(login_user.resolution), ..login_user })
     }
 
     /// Like [`Self::find`], for a request that may answer a challenge.

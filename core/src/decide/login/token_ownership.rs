@@ -114,7 +114,12 @@ impl Enrollment {
         let resolvers = configuration.realms.get(&user.realm).into_iter().flat_map(|realm| &realm.resolvers);
         for resolver in resolvers.filter(|spec| user.owners().all(|owner| owner.resolver != **spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
-            match match_login(cx, resolver, &user.submitted_login)? {
+            let mut found = match_login(cx, resolver, &user.submitted_login)?;
+            // A name such as `CORP\anna` is unknown to other resolvers, which may still have an `anna`.
+            if found == LoginMatch::One(UserLookup::Absent) && user.submitted_login.contains(['\\', '@']) {
+                found = match_login(cx, resolver, &user.login)?;
+            }
+            match found {
                 LoginMatch::One(UserLookup::Entry(entry)) if entry.user_id == same_id.user_id => {
                     self.add_owner_tokens(cx, user, &same_id);
                     continue;

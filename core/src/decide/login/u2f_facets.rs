@@ -3,7 +3,6 @@
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::token::u2f::facets;
-use crate::user::RealmName;
 
 /// Lists the trusted facets of a realm, or of the default realm.
 #[derive(Clone, Debug, Default)]
@@ -17,7 +16,7 @@ impl Request for TrustedFacets {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
         let realm = match &self.realm {
-            Some(name) => Some(RealmName::normalized(name)),
+            Some(name) => Some(cx.view.configuration().canonical_realm(name)),
             None => cx.view.configuration().settings.default_realm(),
         };
         facets(cx, realm.as_ref())

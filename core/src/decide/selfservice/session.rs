@@ -105,7 +105,15 @@ impl Session {
             res_conf: None,
         };
         let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
-        let Some(user) = identify(cx, &params)?.known().ok().flatten().filter(owns_session) else {
+        let found = match identify(cx, &params)?.known() {
+            Ok(found) => found,
+            // Two Windows domains in one realm can share a login name. The user signed in with the domain.
+            Err(_) => {
+                let res_conf = Some(record.owner.resolver.resolver().to_string());
+                identify(cx, &UserParams { res_conf, ..params })?.known().ok().flatten()
+            }
+        };
+        let Some(user) = found.filter(owns_session) else {
             let unavailable = Refusal::Other("the resolver is unavailable".to_owned());
             return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
         };

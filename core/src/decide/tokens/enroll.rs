@@ -253,7 +253,7 @@ impl Init {
             return vec![user.realm.clone()];
         }
         let configuration = cx.view.configuration();
-        let requested = self.user.realm().map(RealmName::normalized);
+        let requested = self.user.realm().map(|name| configuration.canonical_realm(name));
         if let Some(requested) = requested.filter(|requested| configuration.realms.contains_key(requested)) {
             return vec![requested];
         }

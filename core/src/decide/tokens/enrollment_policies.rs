@@ -48,7 +48,7 @@ impl EnrollmentScope {
         let configuration = cx.view.configuration();
         let realms = match (user, params.realm(), params.resolver()) {
             (Some(user), _, _) => vec![user.realm.clone()],
-            (None, Some(realm), _) => vec![RealmName::normalized(realm)],
+            (None, Some(realm), _) => vec![configuration.canonical_realm(realm)],
             (None, None, Some(resolver)) => {
                 let contains = |spec| name_of(spec).eq_ignore_ascii_case(resolver);
                 let all = configuration.realms.iter();

@@ -52,7 +52,11 @@ impl Request for SerialByOtp {
         let otp = self.otp.as_ref().filter(|otp| !otp.expose().is_empty());
         let otp = otp.ok_or(Refusal::MissingParameter("otp"))?;
         let requested = self.requested_type()?;
-        let realm = self.realm.as_deref().filter(|realm| !realm.is_empty()).map(RealmName::normalized);
+        let realm = self
+            .realm
+            .as_deref()
+            .filter(|realm| !realm.is_empty())
+            .map(|name| cx.view.configuration().canonical_realm(name));
         let search_realm = realm.clone().or_else(|| cx.view.configuration().settings.default_realm());
         let granted = require_realm(cx, &admin::GET_SERIAL, search_realm.as_ref())?;
         let mut hits = self.matching_tokens(cx, otp.expose(), requested, realm.as_ref());

@@ -26,7 +26,7 @@ use crate::record::{Key, OwnerHead, RawStr, TokenHead, UsageV1};
 use crate::resolver_name::name_from_spec;
 use crate::state::ReadUsage;
 use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::user::{Owner, RealmName, Serial};
 use crate::wildcard::matches_pattern;
 
 pub use row::{InfoView, RowUser, TokenRow};
@@ -141,6 +141,8 @@ impl ShowTokens {
             return Err(Refusal::NotAllowed("you have no permissions in the admin scope".to_owned()).into());
         }
         let configuration = cx.view.configuration();
+        let existing_realm = realm.and_then(|name| configuration.find_realm(name));
+        let realm = existing_realm.as_ref().map(RealmName::as_str).or(realm);
         let realms = self.restrict_realms(RealmFilter::parse(realm), &configuration, &granted)?;
         let owners = OwnerFilter::parse(cx, &self.user)?;
         let page = match cached_page(cx) {

@@ -32,7 +32,8 @@ impl Request for SetTokenRealms {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let requested = self.realms.as_deref().ok_or(Refusal::MissingParameter("realms"))?;
         let configuration = cx.view.configuration();
-        let mut realms: Vec<RealmName> = requested.split(',').map(RealmName::normalized).collect();
+        let mut realms: Vec<RealmName> =
+            requested.split(',').map(|name| configuration.canonical_realm(name)).collect();
         realms.retain(|realm| configuration.realms.contains_key(realm));
         realms.sort_unstable();
         realms.dedup();

@@ -3,6 +3,7 @@
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse_spec, spec};
 use std::sync::Arc;
 
+use super::realm_aliases;
 use super::resolver::check_loadable;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -53,6 +54,7 @@ pub struct RealmView {
     pub entry: String,
     /// The realm's resolvers in lookup order.
     pub resolvers: Vec<ResolverSpec>,
+    pub aliases: Vec<RealmName>,
     pub default: bool,
     pub admin: bool,
 }
@@ -63,6 +65,7 @@ fn realm_views(configuration: &Configuration) -> Vec<RealmView> {
         name: name.clone(),
         entry: format!("linotp.useridresolver.group.{name}"),
         resolvers: realm.resolvers.clone(),
+        aliases: configuration.aliases_of(name).cloned().collect(),
         default: default.as_ref() == Some(name),
         admin: name.as_str() == ADMIN_REALM,
     };
@@ -84,7 +87,7 @@ impl Request for GetRealms {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RealmView>, Stop> {
         cx.audit.success = true;
-        let requested = self.realm.as_deref().map(RealmName::normalized);
+        let requested = self.realm.as_deref().map(|name| cx.view.configuration().canonical_realm(name));
         let all = realm_views(&cx.view.configuration());
         Ok(matching_or_all(all, |realm| requested.as_ref() == Some(&realm.name)))
     }
@@ -113,6 +116,7 @@ impl Request for SetRealm {
         cx.audit.realm = name.as_str().into();
         cx.audit.info = list.into();
         let configuration = cx.view.configuration();
+        realm_aliases::check_unused(&configuration, &name)?;
         let resolvers = parse_resolver_list(&configuration, list)?;
         check_lockout(cx, &name, &resolvers)?;
         for spec in resolvers.iter().filter(|spec| !is_local_admins(spec)) {
@@ -198,6 +202,7 @@ impl Request for DelRealm {
         if configuration.settings.default_realm().as_ref() == Some(&name) {
             remove_setting(cx, DEFAULT_REALM);
         }
+        realm_aliases::remove_all(cx, &configuration, &name);
         cx.view.delete(Key::Realm(name));
         mark_modified(cx);
         cx.audit.success = true;
@@ -211,7 +216,7 @@ impl Request for SetDefaultRealm {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let name = RealmName::normalized(self.realm.as_deref().unwrap_or_default());
+        let name = cx.view.configuration().canonical_realm(self.realm.as_deref().unwrap_or_default());
         cx.audit.realm = name.as_str().into();
         if name.as_str().is_empty() {
             remove_setting(cx, DEFAULT_REALM);
@@ -258,6 +263,7 @@ mod tests {
             name: RealmName::from("corp"),
             entry: "linotp.useridresolver.group.corp".into(),
             resolvers: vec![TestState::spec("staff")],
+            aliases: Vec::new(),
             default: true,
             admin: false,
         };

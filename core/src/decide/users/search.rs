@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::directory::search_users;
+use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::{denied, granted_realms};
 use crate::decision::Stop;
 use crate::facts::SearchTerm;
@@ -49,7 +49,7 @@ impl Request for FindUsers {
         }
         cx.note(&format!("search: {}", self.text));
         let configuration = cx.view.configuration();
-        let requested = self.realm.as_deref().map(RealmName::normalized);
+        let requested = self.realm.as_deref().map(|name| configuration.canonical_realm(name));
         // Query each resolver once, even if it is in several realms.
         let mut resolver_realms: BTreeMap<&ResolverSpec, &RealmName> = BTreeMap::new();
         for (name, realm) in &configuration.realms {
@@ -70,7 +70,7 @@ impl Request for FindUsers {
             .collect();
         let mut result = UserSearchResult::default();
         for (spec, realm) in resolver_realms {
-            let Some(entries) = search_users(cx, spec, &terms)? else {
+            let Some(entries) = list_users(cx, spec, &terms)? else {
                 result.unavailable.push(name_of(spec).to_owned());
                 continue;
             };

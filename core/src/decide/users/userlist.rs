@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, UserResolution, search_users};
+use crate::decide::directory::user::{UserParams, UserResolution};
+use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::require_user;
 use crate::decision::Stop;
 use crate::facts::SearchTerm;
@@ -38,7 +39,7 @@ impl Request for UserList {
         require_user(cx, &admin::USERLIST, &self.user, &UserResolution::NoUser)?;
         let mut listed = Vec::new();
         for spec in self.resolvers(cx, &configuration) {
-            let users = search_users(cx, &spec, &self.terms)?.unwrap_or_default();
+            let users = list_users(cx, &spec, &self.terms)?.unwrap_or_default();
             listed.extend(users.into_iter().map(|entry| ListedUser { resolver: spec.clone(), entry }));
         }
         cx.audit.success = true;
@@ -48,17 +49,13 @@ impl Request for UserList {
 
 impl UserList {
     fn resolvers(&self, cx: &mut Context<'_>, configuration: &Configuration) -> Vec<ResolverSpec> {
-        let parsed = self.user.parse(configuration.settings.split_at_sign());
-        let named = self.user.realm().or_else(|| parsed.and_then(|parsed| parsed.realm));
+        let named = self.user.named_realm(configuration);
         let resolver = self.user.resolver();
-        let realm = match named {
-            Some(name) => Some(RealmName::normalized(name)),
-            None => configuration.settings.default_realm(),
-        };
-        cx.audit.user = parsed.map_or("", |parsed| parsed.login).into();
+        let realm = named.clone().or_else(|| configuration.settings.default_realm());
+        cx.audit.user = self.user.parse(configuration).map_or("", |parsed| parsed.login).into();
         cx.audit.realm = realm.as_ref().map_or("", RealmName::as_str).into();
         // If a resolver is given without a realm, search all realms for it.
-        let pattern = match (&realm, named, resolver) {
+        let pattern = match (&realm, &named, resolver) {
             (_, None, Some(_)) => "*",
             (Some(realm), _, _) => realm.as_str(),
             (None, _, _) => return Vec::new(),

@@ -93,12 +93,12 @@ cases! {
         assert_eq!(site.verdict("hans", "x").detail, None);
     }
 
-    details_keep_the_submitted_realm_spelling(site) {
+    details_have_a_realm_suffix_in_lowercase(site) {
         site.policy(a("detail_on_success").realm("r2"));
         site.enroll("M1", "1234", "max", "r2");
         let verdict = site.verdict("max@R2", &pin_and_otp(0));
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
-        assert_eq!(detail.realm.as_deref(), Some("R2"));
+        assert_eq!(detail.realm.as_deref(), Some("r2"));
     }
 
     check_by_serial_returns_the_owners_details(site) {

@@ -1,4 +1,4 @@
-//! Realms: `setRealm`, `getRealms`, `delRealm`, `setDefaultRealm`, `getDefaultRealm`.
+//! Realms: `setRealm`, `getRealms`, `delRealm`, `changeRealmAliases`, `setDefaultRealm`, `getDefaultRealm`.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -9,6 +9,7 @@ use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::users::realm::{
     DelRealm, GetDefaultRealm, GetRealms, RealmView, SetDefaultRealm, SetRealm,
 };
+use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 
 #[derive(Serialize, JsonSchema)]
 struct Realm {
@@ -19,6 +20,9 @@ struct Realm {
     #[serde(skip_serializing_if = "Option::is_none")]
     default: Option<&'static str>,
     admin: bool,
+    /// Present only if the realm has aliases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    aliases: Option<Vec<String>>,
 }
 
 fn listing(realms: Vec<RealmView>) -> Reply {
@@ -29,6 +33,8 @@ fn listing(realms: Vec<RealmView>) -> Reply {
             useridresolver: view.resolvers.iter().map(ToString::to_string).collect(),
             default: view.default.then_some("true"),
             admin: view.admin,
+            aliases: (!view.aliases.is_empty())
+                .then(|| view.aliases.iter().map(ToString::to_string).collect()),
         };
         (view.name.to_string(), realm)
     });
@@ -83,6 +89,24 @@ pub(crate) async fn del_realm(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(DelRealmResponse { del_realm: DelRealmResult { result } }))
 }
 
+pub(crate) const CHANGE_ALIASES: Doc =
+    Doc::new("Adds and removes aliases of a realm, and returns its aliases.", &[value::<Vec<String>>()])
+        .takes(&[&[
+            NAME,
+            optional("add", List, "aliases to add, as a list or comma-separated"),
+            optional("remove", List, "aliases to remove, as a list or comma-separated"),
+        ]]);
+
+pub(crate) async fn change_aliases(call: Call) -> Result<Reply, Failure> {
+    let names = |parameter: &str| -> Vec<String> {
+        call.params.list(parameter).iter().flat_map(|list| list.split(',')).map(str::to_owned).collect()
+    };
+    let request =
+        ChangeRealmAliases { realm: call.params.owned("realm"), add: names("add"), remove: names("remove") };
+    let aliases: Vec<String> = call.run(request).await?.iter().map(ToString::to_string).collect();
+    Ok(reply::value(aliases))
+}
+
 pub(crate) const SET_DEFAULT_REALM: Doc = Doc::new("Sets or clears the default realm.", &[value::<bool>()])
     .takes(&[&[optional("realm", Text, "realm name")]]);
 
@@ -104,6 +128,7 @@ mod tests {
             name: RealmName::from(name),
             entry: format!("linotp.useridresolver.group.{name}"),
             resolvers: vec![ResolverSpec::from("useridresolver.PasswdIdResolver.IdResolver.pwres")],
+            aliases: Vec::new(),
             default,
             admin: false,
         };

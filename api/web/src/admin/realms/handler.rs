@@ -5,6 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm};
+use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::name_of;
@@ -39,6 +40,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let member_names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
     let page = RealmPage {
         name: name.as_str(),
+        aliases: &realm.aliases,
         members: &members,
         others: &other_resolvers(&overview, &member_names),
         is_default: realm.default,
@@ -87,9 +89,8 @@ async fn run_action(
     let flash_action = match action {
         "remove" => {
             call.run_as("system/delRealm", DelRealm { realm: Some(name.to_string()) }).await?;
-            return Ok(
-                Flash { action: "remove", subject: name.as_str(), count: 1 }.redirect_to("/manage/stores")
-            );
+            return Ok(Flash { action: "remove", subject: name.as_str(), count: 1 }
+                .redirect_to(call, "/manage/stores"));
         }
         "default" => {
             call.run_as("system/setDefaultRealm", SetDefaultRealm { realm: Some(name.to_string()) }).await?;
@@ -99,6 +100,13 @@ async fn run_action(
             call.run_as("system/setDefaultRealm", SetDefaultRealm::default()).await?;
             "no-default"
         }
+        "add-alias" | "remove-alias" => {
+            let alias = vec![call.params.owned("alias").unwrap_or_default()];
+            let (add, remove) = if action == "add-alias" { (alias, Vec::new()) } else { (Vec::new(), alias) };
+            let request = ChangeRealmAliases { realm: Some(name.to_string()), add, remove };
+            call.run_as("system/changeRealmAliases", request).await?;
+            "save"
+        }
         _ => {
             let resolver = call.params.text("store").unwrap_or_default();
             let specs = edit_members(action, resolver, realm, overview);
@@ -106,7 +114,7 @@ async fn run_action(
             "save"
         }
     };
-    Ok(Flash { action: flash_action, subject: name.as_str(), count: 1 }.redirect_to(&page_url))
+    Ok(Flash { action: flash_action, subject: name.as_str(), count: 1 }.redirect_to(call, &page_url))
 }
 
 /// Applies the requested change (move up, remove or add) to the realm's resolvers and returns the new list.
@@ -146,6 +154,7 @@ mod tests {
             name: RealmName::from("office"),
             entry: String::new(),
             resolvers: vec![spec("one"), spec("two"), spec("three")],
+            aliases: Vec::new(),
             default: false,
             admin: false,
         };

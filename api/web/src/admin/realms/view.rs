@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::user::RealmName;
 
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
@@ -20,6 +21,7 @@ pub(crate) struct Member {
 #[derive(Clone, Debug)]
 pub(crate) struct RealmPage<'a> {
     pub(crate) name: &'a str,
+    pub(crate) aliases: &'a [RealmName],
     /// The realm's resolvers, in lookup order.
     pub(crate) members: &'a [Member],
     /// Resolvers that are not in the realm.
@@ -54,7 +56,10 @@ impl RealmPage<'_> {
                 @if let Some(problem) = self.problem {
                     (Note { tone: Tone::Error, title: language.say("The action failed", "Aktion fehlgeschlagen"), text: problem, buttons: None }.inline())
                 }
-                @if let Some(tokens) = self.removal { (self.render_dialog(language, tokens)) } @else { (self.resolver_list(language)) }
+                @if let Some(tokens) = self.removal { (self.render_dialog(language, tokens)) } @else {
+                    (self.resolver_list(language))
+                    @if !self.is_admin { (self.alias_list(language)) }
+                }
             }
         }
     }
@@ -136,6 +141,44 @@ impl RealmPage<'_> {
                 button.button name="action" value="add" { (language.say("Add", "Hinzufügen")) }
             },
         )
+    }
+
+    fn alias_list(&self, language: Language) -> Markup {
+        let help = language.say(
+            "Users can log in with an alias instead of the realm name, as in CORP\\anna or anna@corp.example.",
+            "Benutzer können statt des Realm-Namens einen Alias angeben, etwa CORP\\anna oder anna@corp.example.",
+        );
+        html! {
+            section {
+                div.head { h2 { (language.say("Aliases", "Aliasse")) } }
+                @if !self.aliases.is_empty() {
+                    ul.card.items.stores.aliases { @for alias in self.aliases { (self.alias(language, alias.as_str())) } }
+                }
+                p.soft.addition { (help) }
+                @if self.may_change {
+                    (self.form("addition", &html! {
+                        label.soft for="alias" { (language.say("New alias", "Neuer Alias")) }
+                        input.input type="text" name="alias" id="alias" required autocapitalize="none" spellcheck="false";
+                        button.button name="action" value="add-alias" { (language.say("Add alias", "Alias hinzufügen")) }
+                    }))
+                }
+            }
+        }
+    }
+
+    fn alias(&self, language: Language, alias: &str) -> Markup {
+        let label = say!(language, "Remove {alias}", "{alias} entfernen");
+        html! {
+            li {
+                span { (alias) }
+                @if self.may_change {
+                    (self.form("", &html! {
+                        (hidden("alias", alias))
+                        button.button name="action" value="remove-alias" aria-label=(label) { (language.say("Remove", "Entfernen")) }
+                    }))
+                }
+            }
+        }
     }
 
     fn render_dialog(&self, language: Language, tokens: Option<u64>) -> Markup {

@@ -58,13 +58,17 @@ fn login_names_resolve_to_user_and_realm() {
         // 1. No user parameter.
         ("true", "", "", "", "-"),
         ("true", "", "corp", "", "-"),
-        // 2. With a realm parameter (case-insensitive), the login name is not split.
+        // 2. With a realm parameter (case-insensitive), only that realm is split off.
         ("true", "alice", "corp", "", "alice@corp#u1"),
         ("true", "alice", " CORP ", "", "alice@corp#u1"),
         ("true", " alice ", "corp", "", "alice@corp#u1"),
         ("true", "a@b", "lab", "", "a@b@lab#ab"),
         ("true", "CORP\\carol", "lab", "", "CORP\\carol@lab#odd"),
-        ("true", "alice@corp", "corp", "", "?alice@corp@corp"),
+        ("true", "alice@corp", "corp", "", "alice@corp#u1"),
+        ("true", "CORP\\alice", "corp", "", "alice@corp#u1"),
+        ("true", "carol@lab", "corp", "", "?carol@lab@corp"),
+        ("true", "alice@lab", "corp", "", "?alice@lab@corp"),
+        ("false", "alice@corp", "corp", "", "?alice@corp@corp"),
         ("true", "alice", "nowhere", "", "?alice@nowhere"),
         ("true", "alice", "*", "", "?alice@*"),
         // 3. Splitting at the last @, else at the first backslash.
@@ -73,7 +77,8 @@ fn login_names_resolve_to_user_and_realm() {
         ("TRUE", "a@b@lab", "", "", "a@b@lab#ab"),
         ("true", "LAB\\carol", "", "", "carol@lab#u3"),
         ("true", "LAB\\CORP\\carol", "", "", "CORP\\carol@lab#odd"),
-        ("true", "alice@corp.example", "", "", "?alice@corp.example"),
+        ("true", "alice@corp.example", "", "", "alice@corp.example@corp#upn"),
+        ("true", "alice@nowhere", "", "", "?alice@nowhere@corp"),
         ("true", "carol", "", "", "?carol@corp"),
         ("true", "Alice", "", "", "?Alice@corp"),
         // Phones add spaces around the login name.

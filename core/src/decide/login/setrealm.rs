@@ -1,0 +1,61 @@
+//! The `setrealm` policy, which moves a login to another realm.
+
+use crate::context::Context;
+use crate::decide::directory::user::{UserParams, UserResolution, identify};
+use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm, value};
+use crate::decision::Stop;
+use crate::policy::Identity;
+use crate::policy::catalogue::authorization::SETREALM;
+use crate::user::RealmName;
+use crate::user_input::to_nfc;
+
+/// Applies `setrealm` to a domain part that is not a realm. LinOTP sites use such policies in place of aliases.
+///
+/// If the default realm knows the full name, only a policy that names the domain moves the login.
+pub(super) fn map_unknown_domain(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    in_default_realm: &UserResolution,
+) -> Result<Option<UserResolution>, Stop> {
+    let Some((login, domain)) = params.split_unknown_domain(&cx.view.configuration()) else {
+        return Ok(None);
+    };
+    let (login, domain) = (to_nfc(login), RealmName::normalized(domain));
+    let identity = Identity { login: &login, realm: Some(domain.as_str()), ..Identity::default() };
+    let target = PolicyTarget { user: Some(identity), realm: Some(&domain) };
+    if !matches!(in_default_realm, UserResolution::Unknown(_)) && !has_explicit_realm(cx, &SETREALM, target)?
+    {
+        return Ok(None);
+    }
+    map_user(cx, params, target, &[params.user.trim(), &login])
+}
+
+/// Tries each spelling in the realm that a policy selects for `target`. Returns `None` if the realm does not change.
+pub(super) fn map_user(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    target: PolicyTarget<'_>,
+    spellings: &[&str],
+) -> Result<Option<UserResolution>, Stop> {
+    let Some(realm) = value(cx, &SETREALM, target)?.filter(|realm| !realm.trim().is_empty()) else {
+        return Ok(None);
+    };
+    if target.realm == Some(&cx.view.configuration().canonical_realm(&realm)) {
+        return Ok(None);
+    }
+    let mut resolution = None;
+    // End with the first spelling again, so that an unknown user is reported and audited under it.
+    let spellings = spellings.iter().filter(|spelling| !spelling.is_empty());
+    for spelling in spellings.clone().chain(spellings.take(1)) {
+        let mapped = UserParams {
+            user: (*spelling).to_owned(),
+            realm: Some(String::from(&*realm)),
+            res_conf: params.res_conf.clone(),
+        };
+        resolution = Some(identify(cx, &mapped)?);
+        if !matches!(resolution, Some(UserResolution::Unknown(_))) {
+            break;
+        }
+    }
+    Ok(resolution)
+}

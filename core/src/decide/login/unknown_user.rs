@@ -1,0 +1,58 @@
+//! `PassOnUserNotFound`, which accepts users who do not exist.
+
+use std::collections::BTreeSet;
+
+use crate::context::Context;
+use crate::decide::directory::user::{RequestUser, UserLookup, split_login};
+use crate::decide::directory::{LoginMatch, match_login, prefetch_login};
+use crate::decision::Stop;
+use crate::resolver_name::{ADMIN_REALM, is_local_admins};
+use crate::user::ResolverSpec;
+
+const SEPARATORS: [char; 2] = ['@', '\\'];
+/// Names with more separators are never accepted, which bounds the number of lookups.
+const SEPARATORS_MAX: usize = 2;
+
+/// Returns true if `PassOnUserNotFound` accepts this user.
+///
+/// A gateway may treat `CORP\anna` as `anna` even if no realm or resolver recognizes the domain. A name with an
+/// unrecognized domain or realm is therefore accepted only if no realm has that user, with or without the domain.
+pub(super) fn is_accepted(cx: &mut Context<'_>, user: &RequestUser) -> Result<bool, Stop> {
+    let configuration = cx.view.configuration();
+    let separators = user.login.matches(SEPARATORS).count();
+    if !configuration.settings.passes_unknown_users()
+        || cx.resolver_unavailable
+        || user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM)
+        || separators > SEPARATORS_MAX
+    {
+        return Ok(false);
+    }
+    if separators == 0 && user.realm.as_ref().is_some_and(|realm| configuration.realms.contains_key(realm)) {
+        return Ok(true);
+    }
+    let resolvers: BTreeSet<&ResolverSpec> =
+        configuration.realms.values().flat_map(|realm| &realm.resolvers).collect();
+    let resolvers: Vec<&ResolverSpec> = resolvers.into_iter().filter(|spec| !is_local_admins(spec)).collect();
+    for spelling in spellings(&user.login) {
+        prefetch_login(cx, &resolvers, spelling)?;
+        for spec in &resolvers {
+            if match_login(cx, spec, spelling)? != LoginMatch::One(UserLookup::Absent) {
+                cx.note(&format!(
+                    "PassOnUserNotFound does not apply, because the name may refer to '{spelling}'"
+                ));
+                return Ok(false);
+            }
+        }
+    }
+    Ok(true)
+}
+
+/// Returns the name with none, one and both of its domain parts removed.
+fn spellings(name: &str) -> BTreeSet<&str> {
+    let without_prefix = name.split_once('\\').map_or(name, |(_, login)| login);
+    [name, without_prefix, split_login(name).0]
+        .into_iter()
+        .flat_map(|name| [name.trim(), split_login(name).0.trim()])
+        .filter(|name| !name.is_empty())
+        .collect()
+}

@@ -1,0 +1,104 @@
+//! Realm aliases: additional names, such as a Windows domain, by which requests can refer to a realm.
+
+use std::collections::BTreeSet;
+
+use crate::configuration::{ALIAS_PREFIX, Configuration};
+use crate::context::{ALIASES_LEVEL, Context, Request, format_level};
+use crate::decide::stored::settings::{mark_modified, remove_setting, set_plain};
+use crate::decision::{Refusal, Stop, required};
+use crate::policy::catalogue::access::SystemRight;
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::RealmName;
+
+/// Maximum number of aliases per realm.
+const ALIASES_MAX: usize = 100;
+/// Leaves room for the prefix in a configuration key.
+const ALIAS_LEN_MAX: usize = 200;
+
+/// `system/changeRealmAliases`: removes and then adds aliases. Repeating a request has no further effect.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ChangeRealmAliases {
+    pub realm: Option<String>,
+    pub add: Vec<String>,
+    pub remove: Vec<String>,
+}
+
+impl Request for ChangeRealmAliases {
+    /// The realm's aliases after the change.
+    type Reply = BTreeSet<RealmName>;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let realm = RealmName::normalized(required(self.realm.as_deref(), "realm")?);
+        cx.audit.realm = realm.as_str().into();
+        let configuration = cx.view.configuration();
+        if !configuration.realms.contains_key(&realm) {
+            return Err(Refusal::Other(format!("realm {realm} not found")).into());
+        }
+        if realm.as_str() == ADMIN_REALM {
+            return Err(Refusal::Other(format!("the admin realm {realm} cannot have aliases")).into());
+        }
+        if format_level(cx) < ALIASES_LEVEL {
+            return Err(
+                Refusal::Other("aliases can be added once all nodes run this version".to_owned()).into()
+            );
+        }
+        let before: BTreeSet<RealmName> = configuration.aliases_of(&realm).cloned().collect();
+        let mut after = before.clone();
+        for alias in &self.remove {
+            after.remove(&RealmName::normalized(alias));
+        }
+        for alias in &self.add {
+            after.insert(parse_alias(&configuration, &realm, alias)?);
+            if after.len() > ALIASES_MAX {
+                return Err(Refusal::Other(format!("a realm can have at most {ALIASES_MAX} aliases")).into());
+            }
+        }
+        for alias in before.difference(&after) {
+            remove_setting(cx, &setting_key(alias));
+            cx.note(&format!("removed {alias}"));
+        }
+        for alias in after.difference(&before) {
+            set_plain(cx, &setting_key(alias), realm.as_str());
+            cx.note(&format!("added {alias}"));
+        }
+        mark_modified(cx);
+        cx.audit.success = true;
+        Ok(after)
+    }
+}
+
+/// Validates a new alias, which must be unique among all realms and aliases.
+fn parse_alias(configuration: &Configuration, realm: &RealmName, text: &str) -> Result<RealmName, Refusal> {
+    let alias = RealmName::normalized(text);
+    if alias.as_str().len() > ALIAS_LEN_MAX || RealmName::parse(text).as_ref() != Ok(&alias) {
+        return Err(Refusal::Other(format!(
+            "an alias must be 1 to {ALIAS_LEN_MAX} letters, digits, '_', '-' or '.'"
+        )));
+    }
+    if configuration.realms.contains_key(&alias) {
+        return Err(Refusal::Other(format!("{alias} is already the name of a realm")));
+    }
+    if configuration.realm_aliases.get(&alias) != Some(realm) {
+        check_unused(configuration, &alias)?;
+    }
+    Ok(alias)
+}
+
+/// Fails if the name is an alias.
+pub(super) fn check_unused(configuration: &Configuration, name: &RealmName) -> Result<(), Refusal> {
+    match configuration.realm_aliases.get(name) {
+        Some(realm) => Err(Refusal::Other(format!("{name} is already an alias of realm {realm}"))),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn remove_all(cx: &mut Context<'_>, configuration: &Configuration, realm: &RealmName) {
+    for alias in configuration.aliases_of(realm) {
+        remove_setting(cx, &setting_key(alias));
+    }
+}
+
+fn setting_key(alias: &RealmName) -> String {
+    format!("{ALIAS_PREFIX}{alias}")
+}
