@@ -1,16 +1,20 @@
 //! Resolver for LDAP directories, including Active Directory.
 
 mod account_status;
+mod bind_pool;
 mod config;
 mod connect;
+mod dn_cache;
 mod entry;
 mod error;
 mod filter;
+mod groups;
 mod happy_eyeballs;
 mod lookup;
 mod search;
 mod service_connection;
 mod unresponsive_servers;
+mod windows_names;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,10 +29,12 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
 
 use self::config::{LdapConfig, MEMBER_OF, UidType};
+use self::dn_cache::DnCache;
 use self::entry::Entry;
 use self::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
 use self::search::{FoundEntries, Query};
-use self::service_connection::{BindOutcome, Servers};
+use self::service_connection::Servers;
+use self::windows_names::DomainCache;
 use super::definition::{Definition, DefinitionError};
 use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::backoff::Backoff;
@@ -36,12 +42,8 @@ use crate::password::PasswordVerdict;
 
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
 const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
-/// Maximum number of groups per user for policy evaluation, including nested groups.
-const GROUPS_MAX: usize = 5000;
 /// Active Directory's maximum page size.
 const PAGE_SIZE_MAX: i32 = 1000;
-/// Requests no attributes (RFC 4511, 4.5.1.8).
-const NO_ATTRIBUTE: &str = "1.1";
 const ANY_ENTRY: &str = "(objectClass=*)";
 
 /// Attributes that record the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
@@ -53,6 +55,8 @@ const ENTRY_MODIFIED_ATTRS: [&str; 2] = ["entryCSN", "modifyTimestamp"];
 #[derive(Debug)]
 pub(crate) struct LdapResolver {
     servers: Arc<Servers>,
+    dn_cache: DnCache,
+    domain_cache: DomainCache,
     /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
     warned_multiple_ids: AtomicBool,
 }
@@ -71,7 +75,12 @@ impl LdapResolver {
         let setup_task = tokio::task::spawn_blocking(move || Servers::new(config, backoff));
         let problem = match setup_task.await {
             Ok(Ok(servers)) => {
-                return Ok(Self { servers: Arc::new(servers), warned_multiple_ids: AtomicBool::new(false) });
+                return Ok(Self {
+                    servers: Arc::new(servers),
+                    dn_cache: DnCache::default(),
+                    domain_cache: DomainCache::default(),
+                    warned_multiple_ids: AtomicBool::new(false),
+                });
             }
             Ok(Err(error)) => error.to_string(),
             Err(error) => error.to_string(),
@@ -190,29 +199,35 @@ impl LdapResolver {
         }
         attributes.entry("username".to_owned()).or_insert_with(|| login.clone());
         attributes.insert("userid".to_owned(), uid.clone());
-        let account = match config.has_account_status {
-            true => account_status::status(
-                entry.first_value(account_status::FLAGS_ATTR).as_deref(),
-                entry.first_value(account_status::EXPIRES_ATTR).as_deref(),
-            ),
-            false => AccountStatus::ENABLED,
-        };
         // Login attributes are case-insensitive (RFC 4519).
         Ok(UserEntry {
             multi_valued: value_lists,
             ignores_case: true,
-            account,
+            account: self.account_of(entry),
             ..UserEntry::new(UserId::from(uid), login, attributes)
         })
+    }
+
+    fn account_of(&self, entry: &Entry) -> AccountStatus {
+        if !self.config().has_account_status {
+            return AccountStatus::ENABLED;
+        }
+        let account = account_status::read(entry);
+        AccountStatus {
+            is_system: account.is_system && !self.config().filters.selects_computers(),
+            ..account
+        }
     }
 
     /// Converts an entry to a user, including all attributes that policies use.
     async fn to_full_user(&self, entry: &Entry, deadline: Instant) -> Result<UserEntry, DirectoryError> {
         let config = self.config();
         let mut user = self.to_user(entry)?;
+        self.dn_cache.insert(&user.user_id, &entry.dn);
+        let resolves_groups = config.is_active_directory() || groups::primary_group_sid(entry).is_some();
         for name in &config.policy_attributes {
             // With a truncated value list, a policy could allow a user that it is meant to deny.
-            if entry.is_truncated(name) && !(config.is_active_directory() && config.groups.contains(name)) {
+            if entry.is_truncated(name) && !(resolves_groups && config.groups.contains(name)) {
                 return Err(DirectoryError::InvalidResponse("a truncated list of attribute values"));
             }
             let values = entry.sorted_values(name);
@@ -220,8 +235,8 @@ impl LdapResolver {
                 user.multi_valued.insert(name.clone(), values);
             }
         }
-        if !config.groups.is_empty() && config.is_active_directory() {
-            let mut groups = self.groups_of(&entry.dn, deadline).await?;
+        if !config.groups.is_empty() && resolves_groups {
+            let mut groups = self.groups_of(entry, deadline).await?;
             groups.extend(entry.sorted_values(MEMBER_OF));
             groups.sort_unstable();
             groups.dedup();
@@ -230,18 +245,6 @@ impl LdapResolver {
             }
         }
         Ok(user)
-    }
-
-    /// Looks up a user's groups, including nested ones, which the user's entry does not list. Active Directory only.
-    async fn groups_of(&self, dn: &str, deadline: Instant) -> Result<Vec<String>, DirectoryError> {
-        let base = domain_of(dn).unwrap_or(&self.config().base);
-        let query = self.query(base, Scope::Subtree, filter::nested_membership_filter("member", dn));
-        let query = Query { attributes: vec![NO_ATTRIBUTE.to_owned()], ..query };
-        let found = self.lookup(&query, deadline, true).await?;
-        if found.truncated || found.entries.len() > GROUPS_MAX {
-            return Err(DirectoryError::InvalidResponse("a user with too many groups"));
-        }
-        Ok(found.entries.into_iter().map(|entry| entry.dn).collect())
     }
 
     async fn dn_of(&self, uid: &UserId, deadline: Instant) -> Result<Option<String>, DirectoryError> {
@@ -286,11 +289,12 @@ impl LdapResolver {
             return Ok(PasswordVerdict::Mismatch);
         }
         let deadline = Instant::now() + LOOKUP_TIMEOUT;
-        let Some(dn) = self.dn_of(uid, deadline).await? else { return Ok(PasswordVerdict::Mismatch) };
-        Ok(match self.servers.bind_as(&dn, password, deadline).await? {
-            BindOutcome::Accepted => PasswordVerdict::Match,
-            BindOutcome::Refused => PasswordVerdict::Mismatch,
-        })
+        let dn = match self.dn_cache.take(uid) {
+            Some(dn) => Some(dn),
+            None => self.dn_of(uid, deadline).await?,
+        };
+        let Some(dn) = dn else { return Ok(PasswordVerdict::Mismatch) };
+        self.servers.bind_as(&dn, password, deadline).await
     }
 
     /// Searches on a separate connection, so that listings do not block lookups.
@@ -328,7 +332,8 @@ impl LdapResolver {
         } else {
             describe_missing_attributes(config, &found.entries)
         };
-        let uids = found.entries.into_iter().map(|entry| entry.dn).collect();
+        let people = found.entries.into_iter().filter(|entry| !self.account_of(entry).is_system);
+        let uids = people.map(|entry| entry.dn).collect();
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
     }
 
@@ -382,8 +387,13 @@ impl UserIdResolver for LdapResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
+            let mut entries = self.by_login(login, deadline).await?;
+            if entries.is_empty() && self.config().has_account_status {
+                // Boxed to keep the future small for all other lookups.
+                entries = Box::pin(self.by_windows_name(login, deadline)).await?;
+            }
             let mut users = Vec::new();
-            for entry in self.by_login(login, deadline).await? {
+            for entry in entries {
                 users.push(Arc::new(self.to_full_user(&entry, deadline).await?));
             }
             Ok(users)

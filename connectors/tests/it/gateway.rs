@@ -65,6 +65,12 @@ impl FaultyProxy {
         self.address.port()
     }
 
+    /// Returns the number of connections accepted so far.
+    #[allow(dead_code, reason = "the unit tests, which share this file, do not count connections")]
+    pub(crate) fn connections(&self) -> usize {
+        self.counts.newest.load(Ordering::Relaxed)
+    }
+
     pub(crate) fn drop_connections(&self) {
         self.counts.generation.fetch_add(1, Ordering::Relaxed);
     }

@@ -16,6 +16,7 @@ use tokio::net::{TcpStream, lookup_host};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
+use super::bind_pool::BindPool;
 use super::config::LdapConfig;
 use super::error::{reason, to_failure};
 use super::happy_eyeballs::Addresses;
@@ -59,7 +60,7 @@ pub(super) enum UserBindError {
     /// The password was sent, but the server gave no usable response.
     Unanswered {
         problem: ResolverFailure,
-        /// Whether the server has other addresses to try.
+        /// Whether the server has other addresses to try, or a new connection may succeed.
         has_others: bool,
     },
 }
@@ -78,6 +79,7 @@ pub(super) struct Connector {
     /// TLS configurations for servers that are specified by IPv6 address.
     tls_by_address: BTreeMap<Ipv6Addr, Arc<ClientConfig>>,
     unresponsive: UnresponsiveServers,
+    bind_pool: BindPool<(Ldap, Endpoint)>,
 }
 
 struct Server {
@@ -125,6 +127,7 @@ impl Connector {
             tls,
             tls_by_address,
             unresponsive: UnresponsiveServers::default(),
+            bind_pool: BindPool::new(),
         })
     }
 
@@ -151,18 +154,45 @@ impl Connector {
         limit: Duration,
         deadline: Instant,
     ) -> Result<LdapResult, UserBindError> {
-        let server = Server::parse(uri).map_err(UserBindError::Unreachable)?;
-        let handshake = self.try_server(&server, limit, |stream| self.handshake(stream, &server));
-        let (mut ldap, endpoint) = handshake.await.map_err(UserBindError::Unreachable)?;
+        let pooled = self.take_pooled(uri);
+        let is_reused = pooled.is_some();
+        let (mut ldap, endpoint) = match pooled {
+            Some(pooled) => pooled,
+            // Boxed to keep the future small when a connection is reused.
+            None => Box::pin(self.open(uri, limit)).await.map_err(UserBindError::Unreachable)?,
+        };
         let sent_at = Instant::now();
         let left = deadline.saturating_duration_since(sent_at).max(BIND_TIME_MIN);
-        let problem = match timeout(left, ldap.simple_bind(login.dn, login.password.expose())).await {
+        let response = timeout(left, ldap.simple_bind(login.dn, login.password.expose())).await;
+        let problem = match response {
+            // Some servers close the connection after a failed bind, so keep it only after a success.
+            Ok(Ok(result)) if result.rc == 0 => {
+                self.bind_pool.put(uri, (ldap, endpoint));
+                return Ok(result);
+            }
             Ok(Ok(result)) if is_account_result(&result) => return Ok(result),
             Ok(Ok(result)) => ResolverFailure::other(reason(&result)),
             Ok(Err(error)) => to_failure(&error),
             Err(_) => ResolverFailure::no_response(format!("bind timed out after {} ms", left.as_millis())),
         };
-        Err(UserBindError::Unanswered { problem, has_others: self.record_timeout(uri, &endpoint, sent_at) })
+        if is_reused {
+            self.bind_pool.suspend();
+        }
+        let has_others = self.record_timeout(uri, &endpoint, sent_at) || is_reused;
+        Err(UserBindError::Unanswered { problem, has_others })
+    }
+
+    fn take_pooled(&self, uri: &str) -> Option<(Ldap, Endpoint)> {
+        let (mut ldap, endpoint) = self.bind_pool.take(uri)?;
+        let is_usable =
+            !ldap.is_closed() && !self.unresponsive.is_unresponsive(&endpoint.address, Instant::now());
+        is_usable.then_some((ldap, endpoint))
+    }
+
+    /// Opens a connection without binding.
+    async fn open(&self, uri: &str, limit: Duration) -> Result<(Ldap, Endpoint), ResolverFailure> {
+        let server = Server::parse(uri)?;
+        self.try_server(&server, limit, |stream| self.handshake(stream, &server)).await
     }
 
     /// Sorts servers so that those with recent timeouts come last.
@@ -264,6 +294,8 @@ impl Connector {
 
     /// Sets up an LDAP connection, with TLS if configured.
     async fn handshake(&self, stream: TcpStream, server: &Server) -> Result<Ldap, ResolverFailure> {
+        // Concurrent searches share a connection, and Nagle's algorithm would make them wait for each other.
+        stream.set_nodelay(true).map_err(|error| io_failure(&error))?;
         let stream = stream.into_std().map_err(|error| io_failure(&error))?;
         let mut settings = LdapConnSettings::new()
             .set_starttls(self.start_tls)

@@ -104,7 +104,18 @@ impl Value {
         values
             .iter()
             .map(|value| to_nfc(value.trim()))
-            .any(|value| *value == *self.exact || ignore_case && fold_case(&value) == self.folded)
+            .any(|value| *value == *self.exact || ignore_case && self.equals_folded(&value))
+    }
+
+    fn equals_folded(&self, value: &str) -> bool {
+        // Folding allocates, and a login compares every group with every group condition. Most differ in a letter.
+        if value.is_ascii() && !value.contains('\\') {
+            let letters = value.bytes().filter(u8::is_ascii_graphic).map(|byte| byte.to_ascii_lowercase());
+            if !letters.eq(self.folded.bytes().filter(u8::is_ascii_graphic)) {
+                return false;
+            }
+        }
+        fold_case(value) == self.folded
     }
 }
 
