@@ -83,6 +83,9 @@ pub(crate) struct Args {
     /// Number of users, each with one HOTP token; at least one per client.
     #[arg(long, default_value_t = 256)]
     pub(crate) users: usize,
+    /// Log in once as each existing TOTP user in this file instead of enrolling; lines are `login,hex seed,password`.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["yardstick", "mode", "users", "cleanup"])]
+    pub(crate) accounts: Option<PathBuf>,
     /// How clients choose a node.
     #[arg(long, value_enum, default_value_t = NodeSelection::Request)]
     pub(crate) spread: NodeSelection,
@@ -146,7 +149,7 @@ impl Args {
         ensure!(self.timeout > 0, "--timeout must be at least 1");
         ensure!(self.rate != Some(0), "--rate must be at least 1");
         ensure!(
-            self.users >= self.connections,
+            self.users >= self.connections || self.accounts.is_some(),
             "--users must be at least --connections, because clients cannot share a token"
         );
         Ok(())

@@ -8,6 +8,7 @@
 
 #![forbid(unsafe_code)]
 
+mod accounts;
 mod args;
 mod etcd_client;
 mod hotp;
@@ -82,7 +83,10 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         return run_clients(args, targets.into(), setup::dummy_tokens(args)?, &Secret::new("")).await;
     }
     let admin = setup::connect(args, ca_pem.as_deref()).await?;
-    let prepared = setup::prepare(args, &admin).await?;
+    let prepared = match &args.accounts {
+        Some(path) => TokenPool { tokens: accounts::read(path)?, window: 0, enrollment: Duration::ZERO },
+        None => setup::prepare(args, &admin).await?,
+    };
     let secret = match args.radius.first() {
         Some(node) => {
             radius_client::register(&admin, *node).await.context("failed to add the RADIUS client")?
@@ -116,6 +120,7 @@ async fn run_clients(
     let end = start.checked_add(Duration::from_secs(args.seconds)).context("--seconds is too long")?;
     let schedule = Schedule { warmup_start, start, end };
     let gap = Arc::new(GapTracker::default());
+    let users = tokens.len();
     let mut workers = JoinSet::new();
     for (index, tokens) in plan::distribute(tokens, args.connections).into_iter().enumerate() {
         let plan = Plan::new(args.mode, tokens, window, u64::try_from(index)?);
@@ -130,6 +135,7 @@ async fn run_clients(
     while let Some(stats) = workers.join_next().await {
         total.merge(&stats.context("a client task failed")??)?;
     }
-    Report::new(args, &total, gap.finish(Duration::from_secs(args.seconds)), enrollment).print(args.json)?;
+    Report::new(args, users, &total, gap.finish(Duration::from_secs(args.seconds)), enrollment)
+        .print(args.json)?;
     Ok(total.unexpected == 0)
 }

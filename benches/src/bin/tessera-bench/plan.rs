@@ -13,6 +13,8 @@ use crate::verdict::Verdict;
 pub(crate) struct BenchToken {
     pub(crate) login: String,
     hotp: Hotp,
+    /// The password to send before the OTP. Set only for TOTP accounts, which log in once per run.
+    password: Option<String>,
     next_counter: u64,
     /// The OTP for `next_counter` was sent, but the outcome is unknown.
     needs_resend: bool,
@@ -22,7 +24,11 @@ pub(crate) struct BenchToken {
 
 impl BenchToken {
     pub(crate) fn new(login: String, hotp: Hotp) -> Self {
-        Self { login, hotp, next_counter: 0, needs_resend: false, window: None }
+        Self { login, hotp, password: None, next_counter: 0, needs_resend: false, window: None }
+    }
+
+    pub(crate) fn time_based(login: String, hotp: Hotp, password: String, time_step: u64) -> Self {
+        Self { password: Some(password), next_counter: time_step, ..Self::new(login, hotp) }
     }
 
     /// Returns true if this OTP happens to recur within the window, in which case the server correctly
@@ -103,7 +109,7 @@ impl Plan {
         Self { mode, tokens, look_ahead, next_token: 0, position: 0, last_accepted: None, random }
     }
 
-    /// Returns the next request, or `None` if there are no tokens.
+    /// Returns the next request, or `None` if no token has an OTP left.
     pub(crate) fn next(&mut self) -> Option<Step> {
         let next_kind = self.next_kind();
         if next_kind == RequestKind::Replay
@@ -112,10 +118,11 @@ impl Plan {
         {
             return Some(Step { kind: RequestKind::Replay, token, otp });
         }
+        let is_first_use = self.next_token < self.tokens.len();
         let index = self.next_token % self.tokens.len().max(1);
         self.next_token = self.next_token.wrapping_add(1);
         let (random, look_ahead) = (self.random(), self.look_ahead);
-        let token = self.tokens.get_mut(index)?;
+        let token = self.tokens.get_mut(index).filter(|token| is_first_use || token.password.is_none())?;
         let (kind, number) = match next_kind {
             _ if token.needs_resend => (RequestKind::Resend, token.hotp.number(token.next_counter)),
             RequestKind::Wrong => (RequestKind::Wrong, token.wrong_otp(random, look_ahead)),
@@ -123,7 +130,9 @@ impl Plan {
                 (RequestKind::Fresh, token.hotp.number(token.next_counter))
             }
         };
-        Some(Step { kind, token: index, otp: format_otp(number) })
+        let mut otp = format_otp(number);
+        otp.insert_str(0, token.password.as_deref().unwrap_or_default());
+        Some(Step { kind, token: index, otp })
     }
 
     fn next_kind(&mut self) -> RequestKind {

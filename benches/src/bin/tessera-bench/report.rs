@@ -45,13 +45,19 @@ struct NodeReport {
 }
 
 impl Report {
-    pub(crate) fn new(args: &Args, stats: &Stats, longest_gap: Duration, enrollment: Duration) -> Self {
+    pub(crate) fn new(
+        args: &Args,
+        users: usize,
+        stats: &Stats,
+        longest_gap: Duration,
+        enrollment: Duration,
+    ) -> Self {
         let latency = &stats.latency;
         let nodes = args.urls.iter().zip(&stats.nodes);
         Self {
             mode: args.mode.name(),
             connections: args.connections,
-            users: args.users,
+            users,
             seconds: args.seconds,
             throughput: per_second(stats.good, Duration::from_secs(args.seconds)),
             good: stats.good,
@@ -66,7 +72,7 @@ impl Report {
                 max: latency.max(),
             },
             longest_gap_us: microseconds(longest_gap),
-            enrolments_per_second: per_second(u64::try_from(args.users).unwrap_or(u64::MAX), enrollment),
+            enrolments_per_second: per_second(u64::try_from(users).unwrap_or(u64::MAX), enrollment),
             urls: nodes
                 .map(|(url, counts)| NodeReport {
                     url: url.clone(),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Context as _;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::args::{Args, NodeSelection};
@@ -78,7 +79,7 @@ impl Worker {
             if sent >= schedule.end {
                 return Ok(stats);
             }
-            let Some(step) = self.plan.next() else { return Ok(stats) };
+            let step = self.plan.next().context("ran out of accounts; use more accounts or fewer seconds")?;
             let since = due.filter(|_| self.latency_from_due).unwrap_or(sent);
             let node = self.target_node(&step);
             let outcome = self.send(node, &step).await;

@@ -1,0 +1,93 @@
+"""Run a private OpenLDAP server with TLS and generated users. Requires `slapd` and `openssl`."""
+
+import base64
+import hashlib
+import socket
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from servers import PASSWORD, running, wait_for
+
+BASE = "dc=example"
+SERVICE_ACCOUNT = f"cn=otp,{BASE}"
+CONFIGURATION = """
+include /etc/ldap/schema/core.schema
+include /etc/ldap/schema/cosine.schema
+include /etc/ldap/schema/inetorgperson.schema
+modulepath /usr/lib/ldap
+moduleload back_mdb
+moduleload memberof
+loglevel 0
+TLSCertificateFile {directory}/tls.crt
+TLSCertificateKeyFile {directory}/tls.key
+database mdb
+maxsize 4294967296
+suffix {base}
+directory {directory}
+index objectClass,uid,entryUUID eq
+access to attrs=userPassword by anonymous auth
+access to * by dn.exact="{account}" read
+"""
+
+
+def group(name: str) -> str:
+    return f"cn={name},ou=groups,{BASE}"
+
+
+@dataclass
+class User:
+    number: int
+
+    @property
+    def login(self) -> str:
+        return f"user{self.number}"
+
+    @property
+    def password(self) -> str:
+        return f"Password-{self.number}!"
+
+    @property
+    def seed(self) -> str:
+        return hashlib.sha1(self.login.encode()).hexdigest()
+
+    def ldif(self) -> str:
+        salt = self.number.to_bytes(8)
+        hashed = base64.b64encode(hashlib.sha1(self.password.encode() + salt).digest() + salt).decode()
+        groups = ("staff", "wiki", f"team-{self.number % 50}", "vpn-users", f"vpn-site-{self.number % 4}")
+        return (
+            f"dn: uid={self.login},{BASE}\nobjectClass: inetOrgPerson\nuid: {self.login}\ncn: User {self.number}\n"
+            f"givenName: User\nsn: {self.number}\nmail: {self.login}@example.com\nuserPassword: {{SSHA}}{hashed}\n"
+        ) + "".join(f"memberOf: {group(name)}\n" for name in groups)
+
+
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+@contextmanager
+def openldap(directory: Path, port: int, users: list[User]) -> Iterator[list[str]]:
+    """Run the server, and yield the options that `tessera resolver add` needs for it."""
+    directory.mkdir()
+    certificate, configuration, secret = (directory / name for name in ("tls.crt", "slapd.conf", "secret"))
+    request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=directory"]
+    request += ["-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=CA:FALSE"]
+    subprocess.run([*request, "-keyout", directory / "tls.key", "-out", certificate], capture_output=True, check=True)
+    configuration.write_text(CONFIGURATION.format(directory=directory, base=BASE, account=SERVICE_ACCOUNT))
+    secret.write_text(PASSWORD)
+    entries = [
+        f"dn: {BASE}\nobjectClass: dcObject\nobjectClass: organization\no: Example\n",
+        f"dn: {SERVICE_ACCOUNT}\nobjectClass: person\nsn: otp\nuserPassword: {PASSWORD}\n",
+        *(user.ldif() for user in users),
+    ]
+    subprocess.run(["/usr/sbin/slapadd", "-q", "-f", configuration], input="\n".join(entries), text=True, check=True)
+    url = f"ldaps://127.0.0.1:{port}"
+    with running(["/usr/sbin/slapd", "-d", "none", "-h", url, "-f", configuration], log := directory / "log") as slapd:
+        wait_for("slapd", lambda: slapd.poll() is not None or is_listening(port))
+        if slapd.poll() is not None:
+            raise RuntimeError(log.read_text())
+        server = ["--type=ldap", f"--server={url}", f"--ca-certificate={certificate}", f"--base={BASE}"]
+        yield [*server, f"--account={SERVICE_ACCOUNT}", f"--secret-file={secret}"]

@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+"""Compare a realistic login (RADIUS, OpenLDAP over TLS, directory password plus TOTP, 20 policies) with the bare one.
+
+Each kind has its own three-node cluster, and the runs alternate. Requires an idle machine, `slapd`, `openssl` and
+`cargo build --release -p tessera -p tessera-benches`.
+"""
+
+import argparse
+import hmac
+import json
+import tempfile
+import time
+import urllib.parse
+import urllib.request
+from contextlib import ExitStack
+from pathlib import Path
+
+from compare import table_row
+from directory import User, group, openldap
+from servers import RELEASE, Cluster, cluster
+
+# Scope, action and conditions. All of them are in the two scopes that a login evaluates.
+POLICIES = [
+    ("authentication", "otppin=password"),
+    ("authentication", "otppin=token_pin", "--owner=svc-.*"),
+    ("authentication", "otppin=only_otp", "--client=10.1.0.0/16"),
+    ("authentication", "otppin=token_pin", f"--owner=#memberOf == {group('contractors')}"),
+    ("authentication", "challenge_response=totp"),
+    ("authentication", "passthru", f"--owner=#memberOf == {group('new-hires')}"),
+    ("authentication", "auth_cache=10s/2", "--client=10.2.0.0/16"),
+    ("authentication", "push_wait=30"),
+    ("authorization", "authorize", f"--owner=#memberOf == {group('vpn-users')}", "--client=127.0.0.0/8"),
+    ("authorization", "authorize", f"--owner=#memberOf == {group('contractors')}", "--time=* 7-18 * * 1-5 *"),
+    ("authorization", "authorize", "--owner=*, !guest", "--client=10.0.0.0/8"),
+    ("authorization", "tokentype=totp push"),
+    ("authorization", "tokentype=fido2", f"--owner=#memberOf == {group('admins')}"),
+    ("authorization", "serial=^HW", "--owner=ceo, cfo"),
+    ("authorization", "detail_on_success", "--client=10.3.0.0/16"),
+    ("authorization", "radius_reply=Session-Timeout=28800; Class={groups:vpn-*}"),
+    *(
+        ("authorization", f"radius_reply=Filter-Id=site-{site}", f"--owner=#memberOf == {group(f'vpn-site-{site}')}")
+        for site in range(4)
+    ),
+]
+
+
+def parse_args() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--users", type=int, default=90_000, help="each user logs in at most once")
+    parser.add_argument("--clients", type=int, default=64)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=3, help="duration of each run, after one second of warm-up")
+    parser.add_argument("--rate", type=int, help="logins per second to send [default: as many as possible]")
+    parser.add_argument("--port", type=int, default=28800, help="first port of a range of 50")
+    return parser.parse_args()
+
+
+def configure(nodes: Cluster, resolver_options: list[str], users: list[User]) -> None:
+    nodes.run("resolver", "add", "directory", *resolver_options, "--no-test")
+    nodes.run("realm", "set", "bench", "--resolver=directory")
+    tokens = nodes.directory / "tokens.csv"
+    tokens.write_text(
+        "serial,key,type,user\n" + "".join(f"T{user.number:07},{user.seed},totp,{user.login}\n" for user in users)
+    )
+    nodes.run("token", "import", tokens, "--format=oathcsv", "--realm=bench")
+    for number, (scope, action, *conditions) in enumerate(POLICIES):
+        nodes.run("policy", "set", f"policy{number}", f"--scope={scope}", f"--action={action}", "--realm=bench", *conditions)
+
+
+def check_both_factors(nodes: Cluster, user: User) -> None:
+    """Fail unless the cluster requires the password and an unused TOTP."""
+    digest = hmac.digest(bytes.fromhex(user.seed), (int(time.time()) // 30).to_bytes(8), "sha1")
+    otp = f"{(int.from_bytes(digest[digest[-1] & 15 :][:4]) & 0x7FFFFFFF) % 1_000_000:06}"
+    for name, credential, expected in [
+        ("the OTP alone", otp, False),
+        ("a wrong password", f"wrong{otp}", False),
+        ("both factors", user.password + otp, True),
+        ("a replay", user.password + otp, False),
+        ("the password alone", user.password, False),
+    ]:
+        form = urllib.parse.urlencode({"user": f"{user.login}@bench", "pass": credential}).encode()
+        with urllib.request.urlopen(f"{nodes.urls[0]}/validate/check", form, timeout=60) as reply:
+            if json.load(reply)["result"]["value"] != expected:
+                raise RuntimeError(f"unexpected result for a login with {name}")
+
+
+def main() -> None:
+    args = parse_args()
+    users = [User(number) for number in range(args.users)]
+    radius_port, ldap_port = args.port + 40, args.port + 45
+    radius = [f"--radius=127.0.0.1:{radius_port + node}" for node in range(3)]
+    pace = [f"--rate={args.rate}", "--latency-from-due"] if args.rate else []
+    with ExitStack() as servers:
+        directory = Path(servers.enter_context(tempfile.TemporaryDirectory()))
+        resolver_options = servers.enter_context(openldap(directory / "ldap", ldap_port, users))
+        site = servers.enter_context(cluster(args.program, directory / "site", args.port, 3, f"--radius-port={radius_port}"))
+        configure(site, resolver_options, users)
+        check_both_factors(site, users.pop())
+        bare = servers.enter_context(cluster(args.program, directory / "bare", args.port + 20))
+        bare_runs, site_runs = [], []
+        accounts = directory / "accounts.csv"
+        for number in range(args.rounds):
+            accounts.write_text("".join(f"{user.login},{user.seed},{user.password}\n" for user in users[number :: args.rounds]))
+            bare_runs.append(bare.load(args.clients, args.seconds, *pace))
+            site_runs.append(site.load(args.clients, args.seconds, *pace, *radius, f"--accounts={accounts}"))
+    print("| clients | login | per second | p50 | p99 | bare / this row |\n|---|---|---|---|---|---|")
+    print(table_row("bare", args.clients, bare_runs, bare_runs))
+    print(table_row("realistic", args.clients, site_runs, bare_runs))
+
+
+if __name__ == "__main__":
+    main()
