@@ -36,6 +36,7 @@ const PAGES = {
   realm: `/manage/realms/${REALM}`,
   messages: "/manage/messages",
   "message-new": "/manage/messages/sms/new",
+  "message-twilio": "/manage/messages/sms/new?kind=TwilioSMSProvider",
   settings: "/manage/settings",
   administrators: "/manage/administrators",
   keys: "/manage/keys",

@@ -1,17 +1,23 @@
-//! Message delivery by SMS, e-mail and voice call.
+//! Message delivery by SMS, e-mail, voice call and push.
 //!
-//! The core chooses the providers and the message content. This module tries the providers in order until one is
-//! reachable. There is one file per protocol.
+//! The core chooses the providers and the message content. This module tries the providers in order, and retries
+//! temporary failures within each provider's share of the time. There is one file per protocol.
 
 mod device;
 mod digest_auth;
 mod http;
+mod http_client;
 mod mail;
 mod mail_template;
 mod mime;
+mod oauth;
+mod retry;
 mod settings;
 mod smpp;
+mod sms_presets;
+mod smtp;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -23,8 +29,9 @@ use tessera_core::message::template::{Content, MessageBody, MessageValues};
 use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::Channel;
 use tessera_core::secret::{Keyring, SecretText};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::Instant;
 
+use self::retry::with_retries;
 use self::settings::Settings;
 use crate::backoff::Backoff;
 
@@ -37,7 +44,10 @@ pub(crate) enum ProviderError {
     /// The provider is unreachable, so another one may be tried.
     #[error("{0}")]
     Unavailable(String),
-    /// The provider is busy. Another one may be tried, but this one stays available for later messages.
+    /// The provider reported a temporary failure, so the request may be repeated.
+    #[error("{problem}")]
+    Temporary { problem: String, retry_after: Option<Duration> },
+    /// The provider stayed busy. Another one may be tried, but this one stays available for later messages.
     #[error("{0}")]
     Busy(String),
     /// The provider rejected the message, or its settings are invalid.
@@ -46,6 +56,10 @@ pub(crate) enum ProviderError {
     /// The provider rejected the message. Its reply may echo the message, so it is shown only in provider tests.
     #[error("{problem}")]
     ErrorReply { problem: String, reply: String },
+}
+
+fn temporary(problem: impl std::fmt::Display) -> ProviderError {
+    ProviderError::Temporary { problem: problem.to_string(), retry_after: None }
 }
 
 fn refused(problem: impl std::fmt::Display) -> ProviderError {
@@ -72,21 +86,23 @@ pub(crate) struct Messenger {
     /// Base directory for relative file names.
     root_dir: PathBuf,
     template_dir: Option<PathBuf>,
-    backoff: Backoff,
+    backoff: BTreeMap<Channel, Backoff>,
+    smtp: smtp::Client,
     smpp_sessions: smpp::Sessions,
 }
 
 impl Messenger {
     /// Returns the number of currently blocked providers.
     pub(crate) fn blocked_count(&self, now: std::time::Instant) -> usize {
-        self.backoff.count(now)
+        self.backoff.values().map(|backoff| backoff.count(now)).sum()
     }
 
     pub(crate) fn new(root_dir: PathBuf, templates: Option<PathBuf>) -> Self {
         Self {
             root_dir,
             template_dir: templates,
-            backoff: Backoff::default(),
+            backoff: Channel::ALL.map(|channel| (channel, Backoff::default())).into(),
+            smtp: smtp::Client::default(),
             smpp_sessions: smpp::Sessions::default(),
         }
     }
@@ -100,12 +116,15 @@ impl Messenger {
         let deadline = Instant::now() + Duration::from_secs(DELIVERY_SECONDS);
         let mut route =
             Failover::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
-        // Only SMS can have several providers. If there is just one, it is tried even after recent failures.
         let no_backoff = Backoff::default();
-        let backoff = if message.channel == Channel::Sms { &self.backoff } else { &no_backoff };
+        let shared_backoff = self.backoff.get(&message.channel).unwrap_or(&no_backoff);
+        // As in LinOTP, a blocked SMS provider is always skipped. Others are skipped only if there is an alternative.
+        let has_alternative =
+            message.providers.len() > 1 && count_usable(&message.providers, shared_backoff) > 0;
+        let backoff =
+            if message.channel == Channel::Sms || has_alternative { shared_backoff } else { &no_backoff };
         let mut next = backoff.with_state(now(), |state, now| route.begin(state, now));
         let mut last_error = String::new();
-        let mut left = u32::try_from(message.providers.len()).unwrap_or(u32::MAX).max(1);
         loop {
             // Every result except "unavailable" returns early, so no next step means that all providers failed.
             let NextStep::Try(name) = next else {
@@ -114,16 +133,21 @@ impl Messenger {
                     last: last_error,
                 });
             };
-            let share = deadline.saturating_duration_since(Instant::now()) / left;
-            left = left.saturating_sub(1).max(1);
-            let provider = message.providers.iter().find(|provider| provider.name == name);
-            let result = match provider {
-                Some(provider) => self.send_with_timeout(message, provider, keyring, share).await,
+            let position = message.providers.iter().position(|provider| provider.name == name);
+            let remaining =
+                position.and_then(|position| message.providers.get(position..)).unwrap_or_default();
+            let share =
+                deadline.saturating_duration_since(Instant::now()) / count_usable(remaining, backoff).max(1);
+            let result = match remaining.first() {
+                Some(provider) => match Settings::open(message.channel, provider, keyring, share) {
+                    Ok(settings) => with_retries(&settings, || self.send(message, &settings)).await,
+                    Err(problem) => Err(problem),
+                },
                 None => Err(refused("the provider no longer exists")),
             };
             let problem = match result {
                 Ok(_) => {
-                    backoff.record_success(name.as_str());
+                    shared_backoff.record_success(name.as_str());
                     return Ok(());
                 }
                 Err(ProviderError::Refused(problem) | ProviderError::ErrorReply { problem, .. }) => {
@@ -131,7 +155,7 @@ impl Messenger {
                 }
                 Err(problem) => problem,
             };
-            tracing::warn!(provider = %name, %problem, "message provider is unreachable");
+            tracing::warn!(provider = %name, %problem, "message provider is unreachable or busy");
             last_error = format!(": {name}: {problem}");
             next = backoff.with_state(now(), |state, now| {
                 // A busy provider is skipped for this message only.
@@ -152,7 +176,7 @@ impl Messenger {
     ) -> ProviderTest {
         let limit = Duration::from_secs(DELIVERY_SECONDS);
         let settings = match Settings::open(channel, provider, keyring, limit) {
-            Ok(settings) => settings,
+            Ok(settings) => settings.for_test(),
             Err(problem) => {
                 return ProviderTest { problem: Some(problem.to_string()), response: String::new() };
             }
@@ -161,12 +185,9 @@ impl Messenger {
             Some(content) => {
                 let (id, providers) = (content.transaction.as_str().into(), vec![provider.clone()]);
                 let message = OutgoingMessage { id, channel, providers, content: content.clone() };
-                self.send_with_timeout(&message, provider, keyring, limit).await
+                with_retries(&settings, || self.send(&message, &settings)).await
             }
-            None => {
-                let probe_result = timeout(limit, self.probe(channel, provider, &settings)).await;
-                probe_result.unwrap_or_else(|_| Err(ProviderError::Unavailable("timed out".to_owned())))
-            }
+            None => with_retries(&settings, || self.probe(&settings)).await,
         };
         let (problem, response) = match result {
             Ok(response) => (None, response),
@@ -177,19 +198,15 @@ impl Messenger {
         ProviderTest { problem, response }
     }
 
-    async fn probe(
-        &self,
-        channel: Channel,
-        provider: &ProviderRef,
-        settings: &Settings,
-    ) -> Result<String, ProviderError> {
-        let probe_result = match class_of(channel, provider)? {
+    async fn probe(&self, settings: &Settings) -> Result<String, ProviderError> {
+        let probe_result = match settings.class {
+            ProviderClass::TwilioSms => sms_presets::probe_twilio(settings).await,
+            ProviderClass::VonageSms => sms_presets::probe_vonage(settings).await,
             ProviderClass::HttpSms | ProviderClass::RestSms => http::probe(settings).await,
             ProviderClass::CustomVoice => http::probe_voice(settings).await,
             ProviderClass::DefaultPush => http::probe_push(settings).await,
-            ProviderClass::SmtpSms => mail::probe_sms(settings).await,
+            ProviderClass::SmtpSms | ProviderClass::SmtpEmail => self.smtp.probe(settings).await,
             ProviderClass::SmppSms => smpp::probe(&self.smpp_sessions, settings).await,
-            ProviderClass::SmtpEmail => mail::probe_mail(settings).await,
             ProviderClass::DeviceSms | ProviderClass::FileSms => {
                 Err(refused("this provider can only be tested by sending a message; specify a recipient"))
             }
@@ -197,35 +214,16 @@ impl Messenger {
         probe_result.map(|()| String::new())
     }
 
-    /// Sends the message through one provider and returns its reply.
-    async fn send_with_timeout(
-        &self,
-        message: &OutgoingMessage,
-        provider: &ProviderRef,
-        keyring: &Keyring,
-        limit: Duration,
-    ) -> Result<String, ProviderError> {
-        let settings = Settings::open(message.channel, provider, keyring, limit)?;
-        let deadline = Instant::now() + limit;
-        let sent = timeout_at(deadline, self.send(message, provider, &settings));
-        sent.await.unwrap_or_else(|_| Err(ProviderError::Unavailable("timed out".to_owned())))
-    }
-
-    async fn send(
-        &self,
-        message: &OutgoingMessage,
-        provider: &ProviderRef,
-        settings: &Settings,
-    ) -> Result<String, ProviderError> {
-        let class = class_of(message.channel, provider)?;
+    /// Makes one attempt to send the message, and returns the provider's reply.
+    async fn send(&self, message: &OutgoingMessage, settings: &Settings) -> Result<String, ProviderError> {
         let Content { to, wording, .. } = &message.content;
         let values: MessageValues<'_> = message.content.placeholder_values();
-        match (class, wording) {
+        match (settings.class, wording) {
             (ProviderClass::SmtpEmail, MessageBody::Mail(text)) => {
-                mail::send(settings, self.template_dir.as_deref(), to, text, values).await
+                mail::send(&self.smtp, settings, self.template_dir.as_deref(), to, text, values).await
             }
             (ProviderClass::SmtpEmail, MessageBody::Notice(text)) => {
-                mail::send_plain(settings, to, text, values).await
+                mail::send_plain(&self.smtp, settings, to, text, values).await
             }
             (ProviderClass::CustomVoice, MessageBody::Call(text)) => {
                 http::place_voice_call(settings, to, text, values.otp).await
@@ -251,7 +249,9 @@ impl Messenger {
         let result = match class {
             ProviderClass::HttpSms => return http::send_form(settings, to, text).await,
             ProviderClass::RestSms => return http::send_json(settings, to, text).await,
-            ProviderClass::SmtpSms => return mail::send_sms(settings, to, text).await,
+            ProviderClass::SmtpSms => return mail::send_sms(&self.smtp, settings, to, text).await,
+            ProviderClass::TwilioSms => return sms_presets::send_twilio(settings, to, text).await,
+            ProviderClass::VonageSms => return sms_presets::send_vonage(settings, to, text).await,
             ProviderClass::SmppSms => smpp::submit(&self.smpp_sessions, settings, to, text).await,
             ProviderClass::DeviceSms => device::send_with_gnokii(settings, to, text).await,
             ProviderClass::FileSms => device::write(settings, &self.root_dir, to, text).await,
@@ -263,9 +263,10 @@ impl Messenger {
     }
 }
 
-fn class_of(channel: Channel, provider: &ProviderRef) -> Result<ProviderClass, ProviderError> {
-    let class = ProviderClass::find(channel, &provider.definition.class);
-    class.ok_or_else(|| refused("unknown provider class"))
+/// Counts the providers that are not blocked.
+fn count_usable(providers: &[ProviderRef], backoff: &Backoff) -> u32 {
+    let usable = providers.iter().filter(|provider| backoff.blocked(provider.name.as_str(), now()).is_none());
+    u32::try_from(usable.count()).unwrap_or(u32::MAX)
 }
 
 fn now() -> std::time::Instant {

@@ -4,6 +4,7 @@
 //! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's. Labels and help are in English; the admin UI
 //! translates them by key.
 
+pub mod ignored_settings;
 pub mod provider;
 pub mod resolver;
 pub mod secret_masking;
@@ -45,6 +46,7 @@ pub enum Role {
     /// The setting that enables implicit TLS, as opposed to STARTTLS.
     ImplicitTls,
     CaCertificate,
+    ClientCertificate,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,6 +4,7 @@ mod access;
 pub mod cache;
 mod cluster;
 mod policy;
+mod provider;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -24,6 +25,7 @@ pub enum Object {
     Token,
     Node,
     Cluster,
+    Provider,
 }
 
 /// A localised finding.
@@ -72,6 +74,9 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
             cluster::no_spare_voter(language, *voters, unreachable)
         }
         Finding::NodesUnreachable(nodes) => cluster::unreachable(language, nodes),
+        Finding::IgnoredProviderSettings { channel, name, settings } => {
+            provider::ignored_settings(language, *channel, name, settings)
+        }
     }
 }
 

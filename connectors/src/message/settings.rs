@@ -4,6 +4,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Map, Value};
+use tessera_core::fields::ignored_settings::{CERTIFICATE_KEYS, PRIVATE_KEY_KEYS};
+use tessera_core::fields::provider::supported_fields;
 use tessera_core::fields::secret_masking::redact_response;
 use tessera_core::fields::{self, Field};
 use tessera_core::message::ProviderRef;
@@ -13,7 +15,7 @@ use tessera_core::sealed_fields::provider_context;
 use tessera_core::secret::{Keyring, Purpose, SecretText};
 use tokio::time::Instant;
 
-use super::ProviderError;
+use super::{ProviderError, refused};
 use crate::tls::Trust;
 
 /// Maximum size of a certificate or template file, in bytes.
@@ -21,11 +23,14 @@ const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// A provider's decrypted settings and timeouts.
 pub(super) struct Settings {
+    pub(super) class: ProviderClass,
+    /// Whether an administrator is testing the provider.
+    pub(super) is_test: bool,
     values: Map<String, Value>,
     /// The field definitions of the provider's class, which supply the default values.
     fields: &'static [Field],
     pub(super) connect_timeout: Duration,
-    /// Timeout for the whole delivery.
+    /// Timeout for one attempt.
     pub(super) total_timeout: Duration,
     /// The provider must have accepted the message by this time.
     pub(super) deadline: Instant,
@@ -48,25 +53,33 @@ impl Settings {
             return Err(ProviderError::Refused("the provider settings are not a JSON object".to_owned()));
         };
         let class = ProviderClass::find(channel, &provider.definition.class);
-        let fields = class.map_or(&[][..], fields::provider::fields);
-        let times = match class {
-            Some(ProviderClass::RestSms) => {
-                values.get("TIMEOUT").map_or_else(|| default(fields, "TIMEOUT").to_owned(), Value::to_string)
-            }
-            _ => provider.definition.timeout.to_string(),
+        let class = class.ok_or_else(|| refused("unknown provider class"))?;
+        let fields = fields::provider::fields(class);
+        let times = match values.get("TIMEOUT").filter(|_| supports(class, "TIMEOUT")) {
+            Some(times) => times.to_string(),
+            None if class == ProviderClass::RestSms => default(fields, "TIMEOUT").to_owned(),
+            None => provider.definition.timeout.to_string(),
         };
-        let mut times =
-            times.split(',').filter_map(|part| part.trim_matches(['"', '[', ']', ' ']).parse().ok());
+        let mut times = times
+            .split(',')
+            .filter_map(|part| part.trim_matches(['"', '[', ']', '(', ')', ' ']).parse::<f64>().ok())
+            .filter(|seconds| *seconds > 0.0);
         let seconds = |number: f64| Duration::try_from_secs_f64(number).unwrap_or(limit).min(limit);
         let connect = times.next().map_or(limit, seconds);
         let total = times.next().map_or(connect, |reply| (connect + seconds(reply)).min(limit));
         Ok(Self {
+            class,
+            is_test: false,
             values,
             fields,
             connect_timeout: connect,
             total_timeout: total,
             deadline: Instant::now() + limit,
         })
+    }
+
+    pub(super) fn for_test(self) -> Self {
+        Self { is_test: true, ..self }
     }
 
     pub(super) fn value(&self, key: &str) -> Option<&Value> {
@@ -91,6 +104,14 @@ impl Settings {
     /// Like [`Self::text`], but fails if the value is missing.
     pub(super) fn required(&self, key: &str) -> Result<&str, ProviderError> {
         self.text(key).ok_or_else(|| ProviderError::Refused(format!("setting {key} is missing")))
+    }
+
+    /// Like [`Self::required`], but also accepts a number.
+    pub(super) fn required_secret(&self, key: &str) -> Result<SecretText, ProviderError> {
+        match self.value(key) {
+            Some(Value::Number(number)) => Ok(SecretText::new(number.to_string())),
+            _ => self.required(key).map(SecretText::from),
+        }
     }
 
     /// Masks any secrets that the provider's reply echoes.
@@ -138,6 +159,10 @@ impl Settings {
     }
 }
 
+fn supports(class: ProviderClass, key: &str) -> bool {
+    supported_fields(class).any(|field| field.key == key)
+}
+
 fn default(fields: &'static [Field], key: &str) -> &'static str {
     fields::by_key(fields, key).map_or("", Field::default_value)
 }
@@ -179,12 +204,14 @@ impl Settings {
 
     /// Returns the client certificate and its private key.
     pub(super) async fn identity(&self) -> Result<Option<SecretText>, ProviderError> {
-        for name in ["CLIENT_CERTIFICATE_FILE", "access_certificate"] {
-            if let Some(value) = self.text(name) {
-                return Ok(Some(SecretText::new(load_pem(name, value).await?)));
-            }
-        }
-        Ok(None)
+        let find = |key: &'static str| Some((key, self.text(key).filter(|_| supports(self.class, key))?));
+        let Some((key, value)) = CERTIFICATE_KEYS.into_iter().find_map(find) else { return Ok(None) };
+        let certificate = SecretText::new(load_pem(key, value).await?);
+        let Some((key, value)) = PRIVATE_KEY_KEYS.into_iter().find_map(find) else {
+            return Ok(Some(certificate));
+        };
+        let private_key = SecretText::new(load_pem(key, value).await?);
+        Ok(Some(SecretText::new([certificate.expose(), private_key.expose()].join("\n"))))
     }
 }
 
@@ -246,12 +273,13 @@ mod tests {
     }
 
     #[test]
-    fn rest_gateway_timeouts_come_from_settings() {
+    fn timeout_setting_overrides_provider_timeout() {
         for (class, config, connect, total) in [
             ("RestSMSProvider", json!({}), 3, 33),
             ("RestSMSProvider", json!({"TIMEOUT": [1, 2]}), 1, 3),
             ("RestSMSProvider", json!({"TIMEOUT": "4,5"}), 4, 9),
             ("RestSMSProvider", json!({"TIMEOUT": 7}), 7, 7),
+            ("SmtpSMSProvider", json!({"TIMEOUT": 7}), 7, 7),
             ("HttpSMSProvider", json!({}), 60, 60),
         ] {
             let settings = settings(class, &config);

@@ -60,7 +60,7 @@ fn content(to: &str, wording: MessageBody) -> Content {
     Content { to: to.into(), otp: OTP.into(), serial: "S1".into(), transaction: "77".into(), wording }
 }
 
-async fn sms(providers: Vec<ProviderRef>) -> Result<(), String> {
+pub(crate) async fn sms(providers: Vec<ProviderRef>) -> Result<(), String> {
     let text = MessageBody::Sms(SmsText::new("Grüße & <otp>"));
     deliver(Channel::Sms, providers, "+49 (170) 111", text).await
 }
@@ -96,7 +96,7 @@ impl MailServer {
 #[tokio::test]
 async fn http_request_follows_provider_settings() {
     let _clock = Clock::stop();
-    let (url, task) = server(reply("500 Oops", "ID 4711")).await;
+    let (url, task) = server(reply("200 OK", "ID 4711")).await;
     let config = json!({
         "URL": url.replace("http://", "http://me%40x:ge=heim@"), "PARAMETER": {"account": "x"}, "MSISDN": true,
         "SMS_TEXT_KEY": "text", "SMS_PHONENUMBER_KEY": "to", "RETURN_SUCCESS": "ID", "HEADERS": {"X-Key": "k"},
@@ -119,7 +119,10 @@ async fn gateway_reply_is_final() {
     for (status, body, rule, accepted) in [
         ("200 OK", "ERROR 7", json!({"RETURN_SUCCESS_REGEX": "^ID \\d+"}), false),
         ("200 OK", "failure: no credit", json!({"RETURN_FAIL": "failure"}), false),
-        ("500 Oops", "", json!({}), true),
+        ("202 Accepted", "", json!({}), true),
+        ("404 Not Found", "", json!({}), false),
+        ("403 Forbidden", "ID 1", json!({"RETURN_SUCCESS": "ID"}), false),
+        ("400 Bad Request", "", json!({"RETURN_FAIL": "failure"}), false),
     ] {
         let (url, _task) = server(reply(status, body)).await;
         let mut config = rule.clone();
@@ -411,6 +414,15 @@ async fn providers_are_tested_without_a_message() {
             succeeds
         );
         assert!(task.await.unwrap().ends_with("\r\n\r\n{}"));
+    }
+    for (channel, class, key) in
+        [(Channel::Sms, "HttpSMSProvider", "URL"), (Channel::Push, "DefaultPushProvider", "push_url")]
+    {
+        let (url, _task) = server(reply("503 Down", "")).await;
+        assert_eq!(
+            test(channel, class, &json!({ key: url })).await,
+            Err("the server returned status 503".to_owned())
+        );
     }
     let needs_message = test(Channel::Sms, "FileSMSProvider", &json!({})).await.unwrap_err();
     assert!(needs_message.contains("specify a recipient"), "{needs_message}");

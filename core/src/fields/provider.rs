@@ -18,7 +18,24 @@ pub const fn fields(class: ProviderClass) -> &'static [Field] {
         ProviderClass::SmtpEmail => SMTP_EMAIL,
         ProviderClass::CustomVoice => CUSTOM_VOICE,
         ProviderClass::DefaultPush => DEFAULT_PUSH,
+        ProviderClass::TwilioSms => TWILIO_SMS,
+        ProviderClass::VonageSms => VONAGE_SMS,
     }
+}
+
+/// Returns every setting that the class reads: its [`fields`], and alternative or rare keys that forms do not show.
+pub fn supported_fields(class: ProviderClass) -> impl Iterator<Item = &'static Field> {
+    let unlisted: &[Field] = match class {
+        ProviderClass::HttpSms
+        | ProviderClass::RestSms
+        | ProviderClass::CustomVoice
+        | ProviderClass::DefaultPush => UNLISTED_HTTP,
+        ProviderClass::SmtpSms | ProviderClass::SmtpEmail => UNLISTED_SMTP,
+        ProviderClass::SmppSms => &[TIMEOUT],
+        ProviderClass::FileSms => &[MSISDN, PREFIX],
+        ProviderClass::DeviceSms | ProviderClass::TwilioSms | ProviderClass::VonageSms => &[],
+    };
+    fields(class).iter().chain(unlisted)
 }
 
 const URL: Field = Field::new("URL", Text, "Gateway URL")
@@ -38,6 +55,61 @@ const CA: Field = Field::new("SERVER_CERTIFICATE", Multiline, "CA certificate")
     .advanced()
     .role(Role::CaCertificate)
     .help("PEM format. If empty, each node uses its system trust store.");
+const CLIENT_CERTIFICATE: Field =
+    Field::new("CLIENT_CERTIFICATE_FILE", Multiline, "Client certificate and key")
+        .advanced()
+        .role(Role::ClientCertificate)
+        .help("PEM text, or the path of a PEM file on every node. Only needed if the server requires it.");
+const TIMEOUT: Field = Field::new("TIMEOUT", Text, "Timeout").advanced();
+const HELLO_NAME: Field =
+    Field::new("HELLO_NAME", Text, "EHLO name").advanced().help("Defaults to the node's host name.");
+const API_URL: Field = Field::new("API_URL", Text, "API base URL").role(Role::Server).advanced();
+const FROM: Field = Field::new("FROM", Text, "Sender")
+    .required()
+    .role(Role::Sender)
+    .help("A phone number or sender ID of your account.");
+
+/// The default is Exchange Online's limit for one mailbox.
+pub const MAX_CONNECTIONS: Field = Field::new("MAX_CONNECTIONS", Number, "Concurrent connections per node")
+    .with_default("3")
+    .advanced()
+    .help("Further messages wait for a free connection.");
+pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, "OAuth token endpoint")
+    .destination()
+    .advanced()
+    .help("Set this to log in with OAuth instead of a password, as Microsoft 365 requires.");
+pub const OAUTH_CLIENT_ID: Field = Field::new("OAUTH_CLIENT_ID", Text, "OAuth client ID").advanced();
+pub const OAUTH_CLIENT_SECRET: Field =
+    Field::new("OAUTH_CLIENT_SECRET", Secret, "OAuth client secret").advanced();
+pub const OAUTH_SCOPE: Field = Field::new("OAUTH_SCOPE", Text, "OAuth scope")
+    .with_default("https://outlook.office365.com/.default")
+    .destination()
+    .advanced();
+pub const OAUTH_PROXY: Field =
+    Field::new("OAUTH_PROXY", Text, "Proxy for the OAuth token endpoint").destination().advanced();
+
+const UNLISTED_HTTP: &[Field] = &[
+    USERNAME,
+    PASSWORD,
+    Field::new("AUTH_TYPE", Text, "Authentication"),
+    Field::new("AUTHENTICATION", Text, "Authentication"),
+    PROXY,
+    Field { key: "proxy", ..PROXY },
+    CA,
+    Field { key: "server_certificate", ..CA },
+    CLIENT_CERTIFICATE,
+    Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
+];
+
+const UNLISTED_SMTP: &[Field] = &[
+    TIMEOUT,
+    Field { key: "server_certificate", ..CA },
+    Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
+    Field { key: "CERTFILE", ..CLIENT_CERTIFICATE },
+    Field { key: "certfile", ..CLIENT_CERTIFICATE },
+    Field { key: "KEYFILE", ..CLIENT_CERTIFICATE },
+    Field { key: "keyfile", ..CLIENT_CERTIFICATE },
+];
 
 const HTTP_SMS: &[Field] = &[
     URL,
@@ -46,7 +118,7 @@ const HTTP_SMS: &[Field] = &[
     Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").with_default("phone"),
     Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").with_default("sms"),
     Field::new("RETURN_SUCCESS", Text, "Start of a successful response")
-        .help("If empty, an error page may be treated as success."),
+        .help("If empty, every response with status 2xx counts as success."),
     Field::new("RETURN_FAIL", Text, "Start of a failed response").advanced(),
     Field::new("RETURN_SUCCESS_REGEX", Text, "Pattern of a successful response").advanced(),
     Field::new("RETURN_FAIL_REGEX", Text, "Pattern of a failed response").advanced(),
@@ -58,6 +130,7 @@ const HTTP_SMS: &[Field] = &[
     PREFIX,
     PROXY,
     CA,
+    CLIENT_CERTIFICATE,
 ];
 
 const REST_SMS: &[Field] = &[
@@ -69,16 +142,35 @@ const REST_SMS: &[Field] = &[
     Field::new("SMS_PHONENUMBER_KEY", Text, "Path of the phone number")
         .help("For example to or messages[0].to"),
     Field::new("SMS_TEXT_KEY", Text, "Path of the text").help("For example text or messages[0].text"),
-    Field::new("TIMEOUT", Text, "Timeout")
-        .with_default("3,30")
-        .advanced()
-        .help("In seconds: one value, or separate connect and read timeouts."),
+    TIMEOUT.with_default("3,30").help("In seconds: one value, or separate connect and read timeouts."),
     HEADERS,
     Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication")
         .with_default("basic")
         .advanced(),
     MSISDN,
     PREFIX,
+    PROXY,
+    CA,
+    CLIENT_CERTIFICATE,
+];
+
+const TWILIO_SMS: &[Field] = &[
+    API_URL.with_default("https://api.twilio.com"),
+    Field::new("ACCOUNT_SID", Text, "Account SID").required().role(Role::Account),
+    Field::new("AUTH_TOKEN", Secret, "Auth token").required().role(Role::Password),
+    FROM,
+    Field::new("KEY_SID", Text, "API key SID")
+        .advanced()
+        .help("If set, enter the key's secret as the auth token."),
+    PROXY,
+    CA,
+];
+
+const VONAGE_SMS: &[Field] = &[
+    API_URL.with_default("https://rest.nexmo.com"),
+    Field::new("KEY", Text, "API key").required().role(Role::Account),
+    Field::new("SECRET", Secret, "API secret").required().role(Role::Password),
+    FROM,
     PROXY,
     CA,
 ];
@@ -104,7 +196,15 @@ const SMTP_SMS: &[Field] = &[
     Field::new("mailserver_port", Number, "Port").destination().advanced(),
     MSISDN,
     PREFIX,
+    HELLO_NAME,
+    MAX_CONNECTIONS,
+    OAUTH_URL,
+    OAUTH_CLIENT_ID,
+    OAUTH_CLIENT_SECRET,
+    OAUTH_SCOPE,
+    OAUTH_PROXY,
     CA,
+    CLIENT_CERTIFICATE,
 ];
 
 const SMPP_SMS: &[Field] = &[
@@ -164,8 +264,15 @@ const SMTP_EMAIL: &[Field] = &[
     Field::new("TEMPLATE", Multiline, "Template")
         .advanced()
         .help("A complete e-mail that contains ${otp}, or file://otp.eml."),
-    Field::new("HELLO_NAME", Text, "EHLO name").advanced().help("Defaults to the node's host name."),
+    HELLO_NAME,
+    MAX_CONNECTIONS,
+    OAUTH_URL,
+    OAUTH_CLIENT_ID,
+    OAUTH_CLIENT_SECRET,
+    OAUTH_SCOPE,
+    OAUTH_PROXY,
     CA,
+    CLIENT_CERTIFICATE,
 ];
 
 const CUSTOM_VOICE: &[Field] = &[
@@ -174,15 +281,14 @@ const CUSTOM_VOICE: &[Field] = &[
     Field::new("twilioConfig.authToken", Secret, "Twilio auth token").required().role(Role::Password),
     Field::new("twilioConfig.callerNumber", Text, "Caller number").required().role(Role::Sender),
     Field::new("twilioConfig.voice", Text, "Voice").advanced().help("Defaults to 'alice'."),
+    Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
     Field { key: "proxy", ..PROXY },
     Field { key: "server_certificate", ..CA },
 ];
 
 const DEFAULT_PUSH: &[Field] = &[
     Field::new("push_url", Text, "Push service URL").required().role(Role::Server),
-    Field::new("access_certificate", Multiline, "Client certificate and key")
-        .advanced()
-        .help("PEM format. Only needed if the service requires a client certificate."),
+    Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
     Field { key: "proxy", ..PROXY },
     Field { key: "server_certificate", ..CA },
 ];

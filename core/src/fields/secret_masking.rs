@@ -153,7 +153,8 @@ mod tests {
     #[test]
     fn stored_secrets_are_not_reused_for_another_destination() {
         let keys = "URL server server_url push_url mailserver SMTP_SERVER port mailserver_port SMTP_PORT \
-                    PROXY proxy start_tls START_TLS use_ssl USE_SSL SERVER_CERTIFICATE server_certificate";
+                    PROXY proxy start_tls START_TLS use_ssl USE_SSL SERVER_CERTIFICATE server_certificate \
+                    API_URL OAUTH_URL OAUTH_SCOPE OAUTH_PROXY";
         for key in keys.split(' ') {
             let before = json!({"password": "geheim", key: "old"});
             for (value, expected) in [("old", Ok(())), ("new", Err(SecretsNeeded))] {

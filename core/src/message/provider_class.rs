@@ -22,16 +22,22 @@ pub enum ProviderClass {
     SmppSms,
     /// Push notifications to LinOTP's app via the vendor's service.
     DefaultPush,
+    /// SMS via Twilio's Messages API.
+    TwilioSms,
+    /// SMS via Vonage's SMS API.
+    VonageSms,
 }
 
 /// Each class with its channel and accepted names. SMS class names may also be qualified with a module or package.
-const CLASSES: [(ProviderClass, Channel, &[&str]); 9] = [
+const CLASSES: [(ProviderClass, Channel, &[&str]); 11] = [
     (ProviderClass::HttpSms, Channel::Sms, &["HttpSMSProvider"]),
     (ProviderClass::RestSms, Channel::Sms, &["RestSMSProvider"]),
     (ProviderClass::SmtpSms, Channel::Sms, &["SmtpSMSProvider"]),
     (ProviderClass::DeviceSms, Channel::Sms, &["DeviceSMSProvider"]),
     (ProviderClass::FileSms, Channel::Sms, &["FileSMSProvider"]),
     (ProviderClass::SmppSms, Channel::Sms, &["SMPPSMSProvider"]),
+    (ProviderClass::TwilioSms, Channel::Sms, &["TwilioSMSProvider"]),
+    (ProviderClass::VonageSms, Channel::Sms, &["VonageSMSProvider"]),
     (
         ProviderClass::SmtpEmail,
         Channel::Email,
@@ -66,6 +72,15 @@ impl ProviderClass {
     /// Returns all classes, with each channel's most common class first.
     pub fn all() -> impl Iterator<Item = Self> {
         CLASSES.iter().map(|(class, _, _)| *class)
+    }
+
+    pub fn of_channel(channel: Channel) -> impl Iterator<Item = Self> {
+        CLASSES.iter().filter(move |(_, of, _)| *of == channel).map(|(class, _, _)| *class)
+    }
+
+    #[must_use]
+    pub const fn uses_smtp(self) -> bool {
+        matches!(self, Self::SmtpEmail | Self::SmtpSms)
     }
 
     #[must_use]

@@ -56,7 +56,7 @@ const PROVIDER: &[Translation] = &[
     (
         &["RETURN_SUCCESS"],
         "Antwort-Präfix bei Erfolg",
-        "Ohne Angabe kann eine Fehlerseite als Erfolg gelten.",
+        "Ohne Angabe gilt jede Antwort mit Status 2xx als Erfolg.",
     ),
     (&["RETURN_FAIL"], "Antwort-Präfix bei Fehler", ""),
     (&["RETURN_SUCCESS_REGEX"], "Regex für Erfolg", ""),
@@ -100,7 +100,32 @@ const PROVIDER: &[Translation] = &[
     (&["twilioConfig.callerNumber"], "Absendernummer", ""),
     (&["twilioConfig.voice"], "Stimme", "Standard: alice"),
     (&["push_url"], "URL des Push-Dienstes", ""),
-    (&["access_certificate"], "Zertifikat und Schlüssel", "PEM-Format, falls der Dienst sie verlangt"),
+    (
+        &["access_certificate", "CLIENT_CERTIFICATE_FILE"],
+        "Client-Zertifikat und Schlüssel",
+        "PEM-Text oder Pfad einer PEM-Datei auf jedem Knoten. Nur nötig, wenn der Server es verlangt.",
+    ),
+    (
+        &["MAX_CONNECTIONS"],
+        "Gleichzeitige Verbindungen pro Knoten",
+        "Weitere Nachrichten warten auf eine freie Verbindung.",
+    ),
+    (
+        &["OAUTH_URL"],
+        "OAuth-Token-Endpunkt",
+        "Für die Anmeldung mit OAuth statt Passwort, wie Microsoft 365 sie verlangt",
+    ),
+    (&["OAUTH_CLIENT_ID"], "OAuth-Client-ID", ""),
+    (&["OAUTH_CLIENT_SECRET"], "OAuth-Client-Secret", ""),
+    (&["OAUTH_SCOPE"], "OAuth-Scope", ""),
+    (&["OAUTH_PROXY"], "Proxy für den OAuth-Token-Endpunkt", ""),
+    (&["API_URL"], "Basis-URL der API", ""),
+    (&["ACCOUNT_SID"], "Account SID", ""),
+    (&["AUTH_TOKEN"], "Auth Token", ""),
+    (&["KEY_SID"], "SID des API-Schlüssels", "Geben Sie dann dessen Secret als Auth Token ein."),
+    (&["KEY"], "API-Schlüssel", ""),
+    (&["SECRET"], "API-Secret", ""),
+    (&["FROM"], "Absender", "Eine Rufnummer oder Absenderkennung Ihres Kontos"),
 ];
 
 /// Keys that have a different meaning for a REST gateway.

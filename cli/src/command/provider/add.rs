@@ -1,13 +1,16 @@
 //! `tessera provider add`: build a provider from flags, defaults and interactive prompts.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use clap::{Args, ValueEnum as _};
+use clap::{Args, ValueEnum};
 use serde_json::{Map, Value, json};
 use tessera_client::{Client, NewProvider, ProviderType, Secret};
-use tessera_core::fields::provider::fields;
-use tessera_core::fields::{Field, Presence, Role, by_key, by_role};
+use tessera_core::fields::provider::{
+    OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_URL, fields, supported_fields,
+};
+use tessera_core::fields::{Field, FieldType, Presence, Role, by_key, by_role};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
@@ -20,12 +23,31 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera provider add
   tessera provider add gateway --type sms --server https://sms.example/send \\
       --account otp --number-key to --text-key text --success ID
+  tessera provider add texts --preset twilio --account AC123 --from +15550100
   tessera provider add mail --type email --server mail.example \\
       --from otp@example.com --account ''
   tessera provider add gateway --seconds 3,10
 
 The last example changes only the timeout of an existing provider. Use --set to change any setting by its API \
 name.";
+
+/// The values of `--preset`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Preset {
+    /// Twilio, with the account SID as --account
+    Twilio,
+    /// Vonage, with the API key as --account
+    Vonage,
+}
+
+impl Preset {
+    const fn class(self) -> &'static str {
+        match self {
+            Self::Twilio => "TwilioSMSProvider",
+            Self::Vonage => "VonageSMSProvider",
+        }
+    }
+}
 
 #[derive(Args, Debug)]
 pub(crate) struct Add {
@@ -37,16 +59,19 @@ pub(crate) struct Add {
     /// Provider class, such as `RestSMSProvider` or `SmtpSMSProvider` [default: the usual class for the type]
     #[arg(long, value_name = "CLASS")]
     class: Option<String>,
+    /// SMS service to use; sets the type, class and URL
+    #[arg(long, value_name = "SERVICE", conflicts_with = "class")]
+    preset: Option<Preset>,
     /// Gateway URL, or mail server host with an optional port
     #[arg(long, value_name = "SERVER")]
     server: Option<String>,
     /// Account name at the provider; empty for no authentication
     #[arg(long, value_name = "ACCOUNT")]
     account: Option<String>,
-    /// File containing the account password; `-` reads it from standard input [default: prompt]
+    /// File containing the account password or OAuth client secret; `-` reads it from standard input [default: prompt]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
-    /// Sender: an address for email, a phone number for voice calls and SMPP
+    /// Sender: an address for email, a phone number for voice calls, SMPP and presets
     #[arg(long, value_name = "SENDER")]
     from: Option<String>,
     /// SMS: name of the gateway's phone number parameter
@@ -55,7 +80,7 @@ pub(crate) struct Add {
     /// SMS: name of the gateway's message text parameter
     #[arg(long, value_name = "NAME")]
     text_key: Option<String>,
-    /// SMS: prefix of the gateway's response on success [default: accept any response]
+    /// SMS: prefix of the gateway's response on success [default: accept any 2xx response]
     #[arg(long, value_name = "TEXT")]
     success: Option<String>,
     /// Email: connect without TLS
@@ -64,12 +89,24 @@ pub(crate) struct Add {
     /// PEM file with the CA certificates to trust instead of each node's trust store
     #[arg(long, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
+    /// PEM file with a TLS client certificate, its chain and its private key
+    #[arg(long, value_name = "FILE")]
+    client_certificate: Option<PathBuf>,
+    /// Email: OAuth token endpoint, to log in with XOAUTH2 instead of a password
+    #[arg(long, value_name = "URL")]
+    oauth_url: Option<String>,
+    /// Email: OAuth client ID
+    #[arg(long, value_name = "ID")]
+    oauth_client_id: Option<String>,
     /// Timeout in seconds, or connect and read timeouts separated by a comma
     #[arg(long, value_name = "SECONDS")]
     seconds: Option<String>,
     /// Additional setting by its API name, such as `MSISDN=true`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = setting)]
     set: Vec<(String, Value)>,
+    /// Remove a setting; may be repeated
+    #[arg(long, value_name = "NAME")]
+    unset: Vec<String>,
     /// Make this the default provider for its type
     #[arg(long)]
     default: bool,
@@ -88,28 +125,36 @@ fn setting(text: &str) -> Result<(String, Value), String> {
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let name = value_or_prompt(self.name.clone(), "NAME", "Provider name", "")?;
-        let mut existing = super::fetch_all(client, self.sends.map(Into::into)).await?;
+        let kind = self.sends.or(self.preset.map(|_| ProviderKind::Sms));
+        let mut existing = super::fetch_all(client, kind.map(Into::into)).await?;
         existing.retain(|(_, provider)| provider.name == name);
-        let (sends, existing) = match (self.sends, existing.pop()) {
+        let (sends, existing) = match (kind, existing.pop()) {
             (Some(sends), existing) => (sends.into(), existing.map(|(_, provider)| provider)),
             (None, Some((sends, provider))) if existing.is_empty() => (sends, Some(provider)),
             (None, _) => (prompt_type()?, None),
         };
-        let class = self.class.clone().or_else(|| existing.as_ref().map(|existing| existing.class.clone()));
+        let class = self.class.clone().or_else(|| self.preset.map(|preset| preset.class().to_owned()));
+        let class = class.or_else(|| existing.as_ref().map(|existing| existing.class.clone()));
         let class = match class {
             Some(class) => class,
             None => default_class(sends)?,
         };
         let config = existing.as_ref().map_or("{}", |existing| existing.config.as_str());
         let mut settings = Settings(serde_json::from_str(config).unwrap_or_default());
-        let channels = [Channel::Sms, Channel::Email, Channel::Voice, Channel::Push];
-        let known_class = channels.into_iter().find_map(|channel| ProviderClass::find(channel, &class));
-        // Apply `--set` twice: first to suppress the prompts for its values, then to override the other flags.
-        self.set.iter().for_each(|(key, value)| settings.set(key, value.clone()));
+        let known_class = find_class(&class);
+        if let (Some(class), Some(existing)) = (known_class, &existing)
+            && find_class(&existing.class) != known_class
+        {
+            settings.0.retain(|key, _| supported_fields(class).any(|field| field.key == key));
+        }
+        self.unset.iter().for_each(|key| settings.remove(key));
+        // Apply these twice: first to suppress the prompts for their values, then to override the other flags.
+        self.apply_named_settings(&mut settings, known_class);
         if let Some(class) = known_class {
+            self.check_flags(class)?;
             self.fill(&mut settings, class, existing.is_some())?;
         }
-        self.set.iter().for_each(|(key, value)| settings.set(key, value.clone()));
+        self.apply_named_settings(&mut settings, known_class);
         let timeout = self.seconds.clone().or_else(|| existing.map(|existing| existing.timeout));
         let provider = NewProvider {
             sends,
@@ -131,6 +176,49 @@ impl Add {
         test_result.context("the provider was saved; rerun the command to correct its settings")
     }
 
+    /// Applies `--set` and the flags that stand for one fixed key.
+    fn apply_named_settings(&self, settings: &mut Settings, class: Option<ProviderClass>) {
+        for (field, value) in [(OAUTH_URL, &self.oauth_url), (OAUTH_CLIENT_ID, &self.oauth_client_id)] {
+            if let Some(value) = value {
+                settings.set(field.key, value.as_str());
+            }
+        }
+        for (key, value) in &self.set {
+            let field = class.and_then(|class| supported_fields(class).find(|field| field.key == key));
+            let is_text =
+                field.is_some_and(|field| matches!(field.value_type, FieldType::Text | FieldType::Secret));
+            // A value such as 100 parses as JSON, but a text setting needs a string.
+            if is_text && key != "TIMEOUT" && (value.is_number() || value.is_boolean()) {
+                settings.set(key, value.to_string());
+            } else {
+                settings.set(key, value.clone());
+            }
+        }
+    }
+
+    /// Rejects certificates that the class cannot use, and warns about other flags that do not apply to it.
+    fn check_flags(&self, class: ProviderClass) -> Result<(), UsageError> {
+        for (flag, path, role) in [
+            ("--ca-certificate", &self.ca_certificate, Role::CaCertificate),
+            ("--client-certificate", &self.client_certificate, Role::ClientCertificate),
+        ] {
+            if path.is_some() && by_role(fields(class), role).is_none() {
+                return Err(UsageError(format!("{flag} does not apply to this provider class")));
+            }
+        }
+        let flags = |class| fields(class).iter().filter_map(|field| self.flag(field));
+        let unused: BTreeSet<&str> = ProviderClass::all()
+            .flat_map(flags)
+            .filter(|(flag, value)| value.is_some() && flags(class).all(|(used, _)| used != *flag))
+            .map(|(flag, _)| flag)
+            .filter(|flag| *flag != "--seconds")
+            .collect();
+        for flag in unused {
+            output::note(&format!("warning: {flag} does not apply to this provider class"));
+        }
+        Ok(())
+    }
+
     fn fill(&self, settings: &mut Settings, class: ProviderClass, exists: bool) -> anyhow::Result<()> {
         for field in fields(class) {
             match (field.role, &self.ca_certificate) {
@@ -143,6 +231,14 @@ impl Add {
                     // Remove the upper-case form of the key, which would take precedence in every provider class.
                     settings.remove(&field.key.to_uppercase());
                     settings.set(field.key, prompt::read_text(path)?);
+                }
+                (Some(Role::ClientCertificate), _) => {
+                    if let Some(path) = &self.client_certificate {
+                        for alias in supported_fields(class).filter(|alias| alias.role == field.role) {
+                            settings.remove(alias.key);
+                        }
+                        settings.set(field.key, prompt::read_text(path)?);
+                    }
                 }
                 _ => self.fill_text(settings, class, field, exists)?,
             }
@@ -201,7 +297,7 @@ impl Add {
         Ok(())
     }
 
-    /// Sets the password if there is an account. An existing provider keeps its password unless a new one is given.
+    /// Sets the password or the OAuth client secret. An existing provider keeps its secret unless a new one is given.
     fn fill_password(
         &self,
         settings: &mut Settings,
@@ -209,14 +305,24 @@ impl Add {
         field: &Field,
     ) -> anyhow::Result<()> {
         let Some(account) = by_role(fields(class), Role::Account) else { return Ok(()) };
-        if matches!(settings.text(account.key), "" | prompt::NONE) {
+        let has_account = !matches!(settings.text(account.key), "" | prompt::NONE);
+        if !has_account {
             settings.remove(account.key);
+        }
+        let uses_oauth = !settings.text(OAUTH_URL.key).is_empty();
+        let is_needed =
+            if field.key == OAUTH_CLIENT_SECRET.key { uses_oauth } else { has_account && !uses_oauth };
+        if !is_needed {
             settings.remove(field.key);
         } else if self.secret_file.is_some() || settings.get(field.key).is_none() {
             settings.set(field.key, prompt::secret_field(field, self.secret_file.as_deref(), "")?.expose());
         }
         Ok(())
     }
+}
+
+fn find_class(name: &str) -> Option<ProviderClass> {
+    Channel::ALL.into_iter().find_map(|channel| ProviderClass::find(channel, name))
 }
 
 /// Returns true for classes without a server. They are configured with `--set` and have no connection to test.
@@ -246,9 +352,13 @@ impl Settings {
         }
     }
 
-    /// Removes a top-level setting.
     fn remove(&mut self, key: &str) {
-        self.0.remove(key);
+        if self.0.remove(key).is_none()
+            && let Some((object, member)) = key.split_once('.')
+            && let Some(Value::Object(members)) = self.0.get_mut(object)
+        {
+            members.remove(member);
+        }
     }
 }
 
@@ -263,7 +373,8 @@ fn prompt_type() -> anyhow::Result<ProviderType> {
 fn default_class(kind: ProviderType) -> anyhow::Result<String> {
     Ok(match kind {
         ProviderType::Sms if prompt::is_interactive() => prompt::ask(
-            "Provider class (HttpSMSProvider, RestSMSProvider, SmtpSMSProvider, SMPPSMSProvider)",
+            "Provider class (HttpSMSProvider, RestSMSProvider, TwilioSMSProvider, VonageSMSProvider, \
+             SmtpSMSProvider, SMPPSMSProvider)",
             "HttpSMSProvider",
         )?,
         ProviderType::Sms => "HttpSMSProvider".to_owned(),

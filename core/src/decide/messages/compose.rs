@@ -70,16 +70,7 @@ const fn provider_action(channel: Channel) -> &'static Action<Box<str>> {
     }
 }
 
-/// Parses a provider action: a list of names for SMS, otherwise a single name.
-fn provider_names(channel: Channel, text: &str) -> Vec<&str> {
-    match channel {
-        Channel::Sms => words(text).collect(),
-        Channel::Email | Channel::Voice | Channel::Push => vec![text.trim()],
-    }
-}
-
-/// Returns the providers to try, in order. Only SMS can have several. Unknown names are skipped, never replaced by the
-/// default provider.
+/// Returns the providers to try, in order. Unknown names are skipped, never replaced by the default provider.
 ///
 /// # Errors
 /// Fails if there is no usable provider.
@@ -98,7 +89,7 @@ pub fn providers(
         return Ok(vec![default.ok_or_else(missing)?]);
     };
     let mut known: Vec<ProviderName> = Vec::new();
-    for name in provider_names(channel, &requested).into_iter().map(ProviderName::from) {
+    for name in words(&requested).map(ProviderName::from) {
         if !configured.names.contains(&name) {
             cx.note(&format!(
                 "policy action {}: {} provider '{name}' not found",
@@ -221,7 +212,7 @@ pub fn providers_in_policy(policy: &Policy, channel: Channel) -> Vec<&str> {
     let Ok(items) = policy.items() else { return Vec::new() };
     match policy.scope {
         Some(Scope::Authentication) => match items.get(provider_action(channel).name) {
-            Some(RawValue::Text(text)) => provider_names(channel, text),
+            Some(RawValue::Text(text)) => words(text).collect(),
             Some(RawValue::On | RawValue::Off) | None => Vec::new(),
         },
         Some(Scope::Notification) if channel == Channel::Email => {

@@ -7,6 +7,7 @@ mod administrators;
 mod cluster;
 mod finding;
 mod policies;
+mod providers;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -56,6 +57,7 @@ impl Request for CheckConfiguration {
         findings.extend(administrators::check_second_factor(cx)?);
         findings.extend(policies::missing_defaults(&configuration));
         findings.extend(unsigned_radius_clients(&configuration));
+        findings.extend(providers::check_settings(&configuration, cx.facts.keyring));
         Ok(findings)
     }
 }

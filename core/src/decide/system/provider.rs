@@ -3,6 +3,7 @@
 mod connection_test;
 mod legacy;
 mod list;
+mod validation;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use serde_json::Value;
 pub use self::connection_test::{TestProvider, TestProviderDraft};
 pub(crate) use self::legacy::{LegacyProviderKey, is_legacy_provider};
 pub use self::list::{ListProviders, ListedProvider, ProviderUsage};
+use self::validation::{check_format_level, check_settings};
 use crate::context::{Context, Request};
 use crate::decide::messages::compose::policies_using_provider;
 use crate::decide::stored::settings::{mark_modified, set_plain};
@@ -142,7 +144,7 @@ impl SetProvider {
         let (name, channel) = (self.params.name()?, self.params.channel()?);
         let class = self.class.as_deref().ok_or(Refusal::MissingParameter("class"))?;
         let timeout = self.timeout.as_deref().ok_or(Refusal::MissingParameter("timeout"))?;
-        check_class(channel, class)?;
+        let known_class = check_class(channel, class)?;
         check_timeout(timeout)?;
         let stored = self.params.stored(cx)?;
         let seal_context = provider_context(channel, &name);
@@ -150,8 +152,22 @@ impl SetProvider {
             Some(stored) => Some(cx.facts.keyring.open(Purpose::Provider, &seal_context, &stored.config)?),
             None => None,
         };
-        let config = self.config(before.as_deref().map(Vec::as_slice))?;
-        let config = seal(cx, &seal_context, config.expose())?;
+        let before: Value =
+            before.and_then(|before| serde_json::from_slice(&before).ok()).unwrap_or_default();
+        let config = self.config(&before)?;
+        check_format_level(cx, known_class, &config)?;
+        // Legacy scripts set the class separately, possibly after the settings.
+        let fits_any_class = || {
+            ProviderClass::of_channel(channel)
+                .any(|class| check_settings(class, &config, &Value::Null).is_ok())
+        };
+        if !(is_legacy_provider(channel, &name) && fits_any_class()) {
+            let stored_class = stored.and_then(|stored| ProviderClass::find(channel, &stored.class));
+            let before = if stored_class == Some(known_class) { before } else { Value::Null };
+            check_settings(known_class, &config, &before)?;
+        }
+        let original = self.config.as_ref().map_or("", SecretText::expose);
+        let config = seal(cx, &seal_context, SecretText::new(config_text(&config, original)).expose())?;
         let managed = match self.params.managed.as_ref().filter(|password| !password.expose().is_empty()) {
             Some(password) => Some(seal(cx, &provider_password_context(&seal_context), password.expose())?),
             None => None,
@@ -159,8 +175,8 @@ impl SetProvider {
         Ok(ProviderV1 { class: class.into(), timeout: timeout.trim().into(), config, managed })
     }
 
-    /// Validates the configuration and restores masked passwords from `before`.
-    fn config(&self, before: Option<&[u8]>) -> Result<SecretText, Refusal> {
+    /// Parses the configuration and restores masked passwords from `before`.
+    fn config(&self, before: &Value) -> Result<Value, Refusal> {
         let text = self.config.as_ref().map_or("{}", SecretText::expose);
         let invalid = |problem: &str| Refusal::invalid("config", problem);
         if text.len() > CONFIG_MAX {
@@ -173,17 +189,24 @@ impl SetProvider {
         if !config.is_object() {
             return Err(invalid("must be a JSON object"));
         }
-        let before = before.and_then(|before| serde_json::from_slice(before).ok()).unwrap_or(Value::Null);
-        unmask(&mut config, &before).map_err(|needed| invalid(&needed.to_string()))?;
-        Ok(SecretText::new(config.to_string()))
+        unmask(&mut config, before).map_err(|needed| invalid(&needed.to_string()))?;
+        Ok(config)
     }
 }
 
-fn check_class(channel: Channel, class: &str) -> Result<(), Refusal> {
-    if ProviderClass::find(channel, class).is_some() {
-        return Ok(());
-    }
-    Err(Refusal::invalid("class", format!("'{class}' is not a valid {} provider", channel.name())))
+/// Serializes `config`, keeping the formatting of `original` if it has the same content.
+fn config_text(config: &Value, original: &str) -> String {
+    let compact = config.to_string();
+    // Parsing drops duplicate keys, so a secret in one would escape masking. Every key adds a colon.
+    let has_duplicates = original.matches(':').count() != compact.matches(':').count();
+    let is_same = serde_json::from_str::<Value>(original).is_ok_and(|parsed| parsed == *config);
+    if is_same && !has_duplicates { original.to_owned() } else { compact }
+}
+
+fn check_class(channel: Channel, class: &str) -> Result<ProviderClass, Refusal> {
+    ProviderClass::find(channel, class).ok_or_else(|| {
+        Refusal::invalid("class", format!("'{class}' is not a valid {} provider", channel.name()))
+    })
 }
 
 /// Accepts a timeout in seconds, or separate connect and response timeouts.
@@ -251,7 +274,7 @@ fn view(
             let opened = cx.facts.keyring.open(Purpose::Provider, &seal_context, &provider.config)?;
             let mut config: Value = serde_json::from_slice(&opened).unwrap_or_default();
             mask(&mut config);
-            Some(config.to_string())
+            Some(config_text(&config, str::from_utf8(&opened).unwrap_or_default()))
         }
     };
     let (class, timeout) = (provider.class.to_string(), provider.timeout.to_string());

@@ -208,9 +208,8 @@ cases! {
         assert_eq!(site.policy(p("email_provider=B").user("eva")).email_provider(), "A");
     }
 
-    email_provider_does_not_accept_a_list(site) {
-        site.with_phones().policy(p("email_provider=A B"));
-        assert!(site.message(Channel::Email, "hans", &[]).providers.is_err());
+    email_provider_accepts_a_list(site) {
+        assert_eq!(site.with_phones().policy(p("email_provider=B nosuch A")).email_provider(), "B A");
     }
 
     next_sms_is_sent_only_with_autosms(site) {

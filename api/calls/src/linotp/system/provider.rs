@@ -23,7 +23,6 @@ struct ProviderResponse {
     timeout: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<String>,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     default: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     managed: bool,
@@ -62,12 +61,17 @@ fn change_reply(outcome: ProviderChangeOutcome) -> Reply {
 
 pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message provider.", &[value::<bool>()])
     .notes(
-        "The first provider of a type becomes the default. Masked passwords in `config` are left unchanged.",
+        "The first provider of a type becomes the default. Masked passwords in `config` are left unchanged. \
+         Settings that would have no effect are rejected.",
     )
     .takes(&[&[
         TYPE,
         NAME,
-        required("class", Text, "provider class, such as `HttpSMSProvider`"),
+        required(
+            "class",
+            Text,
+            "provider class, such as `HttpSMSProvider`, `TwilioSMSProvider` or `VonageSMSProvider`",
+        ),
         required("timeout", Text, "timeout in seconds, or connect and read timeouts such as `3,30`"),
         optional("config", Secret, "provider settings as a JSON object"),
         optional("default", Flag, "make this the default provider for its type"),

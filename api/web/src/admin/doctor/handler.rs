@@ -40,6 +40,7 @@ fn url(ctx: &AdminContext, description: &Description) -> Option<String> {
         Object::Administrator => Some(Tab::Administrators.url().to_owned()),
         Object::Resolver => Some(format!("{}/{name}", Section::Resolvers.url())),
         Object::RadiusClient => Some(Tab::Radius.url().to_owned()),
+        Object::Provider => Some(Section::Messages.url().to_owned()),
         Object::Token => (!description.names.is_empty()).then(|| format!("{}/{name}", Section::Tokens.url())),
         Object::Node | Object::Cluster => ctx.may("cluster/read").then(|| Section::Cluster.url().to_owned()),
     }

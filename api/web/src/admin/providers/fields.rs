@@ -66,6 +66,8 @@ pub(crate) const fn classes(channel: Channel) -> &'static [ProviderClass] {
         Channel::Sms => &[
             ProviderClass::HttpSms,
             ProviderClass::RestSms,
+            ProviderClass::TwilioSms,
+            ProviderClass::VonageSms,
             ProviderClass::SmtpSms,
             ProviderClass::SmppSms,
             ProviderClass::DeviceSms,
@@ -77,11 +79,13 @@ pub(crate) const fn classes(channel: Channel) -> &'static [ProviderClass] {
     }
 }
 
-/// Returns the LinOTP class name.
+/// Returns the class name used in the API.
 pub(crate) const fn class_name(kind: ProviderClass) -> &'static str {
     match kind {
         ProviderClass::HttpSms => "HttpSMSProvider",
         ProviderClass::RestSms => "RestSMSProvider",
+        ProviderClass::TwilioSms => "TwilioSMSProvider",
+        ProviderClass::VonageSms => "VonageSMSProvider",
         ProviderClass::SmtpSms => "SmtpSMSProvider",
         ProviderClass::SmppSms => "SMPPSMSProvider",
         ProviderClass::DeviceSms => "DeviceSMSProvider",
@@ -96,6 +100,8 @@ pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'st
     match kind {
         ProviderClass::HttpSms => language.say("HTTP gateway", "HTTP-Gateway"),
         ProviderClass::RestSms => language.say("REST gateway (JSON)", "REST-Gateway (JSON)"),
+        ProviderClass::TwilioSms => "Twilio",
+        ProviderClass::VonageSms => "Vonage",
         ProviderClass::SmtpSms => language.say("Email-to-SMS gateway", "E-Mail an ein Gateway"),
         ProviderClass::SmppSms => language.say("Mobile operator (SMPP)", "Mobilfunkbetreiber (SMPP)"),
         ProviderClass::DeviceSms => language.say("GSM modem", "GSM-Modem"),

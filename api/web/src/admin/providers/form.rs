@@ -175,6 +175,9 @@ impl Provider<'_> {
             html! { @for setting in fields { (setting_field(language, self.kind, &setting, form.values.get(setting.key))) } }
         };
         let needs_password = form.values.values().any(|value| *value == Value::MustReenter);
+        // A browser cannot point out a required field in a collapsed section.
+        let needs_advanced_secret = fields_of(self.kind)
+            .any(|field| field.is_advanced && form.values.get(field.key) == Some(&Value::MustReenter));
         let timeout_help = language.say(
             "For example 5, or 3,30 for separate connect and read timeouts",
             "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
@@ -192,7 +195,7 @@ impl Provider<'_> {
                 }
                 (render_fields(false))
             }
-            details {
+            details open[needs_advanced_secret] {
                 summary { (language.say("More settings", "Weitere Einstellungen")) }
                 div.settings {
                     @if has_timeout_setting(self.kind) {

@@ -3,6 +3,8 @@
 use serde_json::{Map, Value, json};
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::decision::Refusal;
+use tessera_core::fields::ignored_settings::is_set;
+use tessera_core::fields::provider::{OAUTH_CLIENT_SECRET, OAUTH_URL};
 use tessera_core::fields::secret_masking::{is_secret, mask};
 use tessera_core::fields::{Field, FieldType, Role};
 use tessera_core::message::provider_class::ProviderClass;
@@ -20,6 +22,8 @@ pub(crate) fn default_config(kind: ProviderClass) -> Value {
         ProviderClass::SmtpEmail => json!({ "START_TLS": true }),
         ProviderClass::SmtpSms => json!({ "start_tls": true }),
         ProviderClass::SmppSms
+        | ProviderClass::TwilioSms
+        | ProviderClass::VonageSms
         | ProviderClass::DeviceSms
         | ProviderClass::FileSms
         | ProviderClass::CustomVoice
@@ -74,7 +78,12 @@ pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
         let text = text(kind, config, field);
         match (field.is_secret(), text.as_str()) {
             (false, _) => form::Value::Text(text),
-            (true, "") if find(config, field.key).is_some() => form::Value::MustReenter,
+            (true, "")
+                if find(config, field.key).is_some()
+                    && fits_login_method(field, is_set(config, OAUTH_URL.key)) =>
+            {
+                form::Value::MustReenter
+            }
             (true, "") => form::Value::Text(text),
             (true, _) => form::Value::Stored,
         }
@@ -85,6 +94,11 @@ pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
         original: config.to_string(),
         ..FormValues::default()
     }
+}
+
+/// Returns true for the client secret if OAuth is used, and for the password if not.
+fn fits_login_method(secret: &Field, uses_oauth: bool) -> bool {
+    (secret.key == OAUTH_CLIENT_SECRET.key) == uses_oauth
 }
 
 fn pretty(config: &Value) -> String {
@@ -146,7 +160,11 @@ fn apply_fields(kind: ProviderClass, mut config: Value, params: &Params) -> (Val
         if field.is_secret() {
             let has_account =
                 params.text(key_of(kind, Role::Account)).is_none_or(|account| !account.trim().is_empty());
-            match (input, has_account) {
+            let uses_oauth = params
+                .text(OAUTH_URL.key)
+                .map_or(is_set(&config, OAUTH_URL.key), |url| !url.trim().is_empty());
+            let is_needed = fits_login_method(&field, uses_oauth) && (uses_oauth || has_account);
+            match (input, is_needed) {
                 ("", true) => {}
                 ("", false) => set_at_path(&mut config, field.key, None),
                 _ => set_at_path(&mut config, field.key, Some(Value::from(input))),
@@ -327,6 +345,19 @@ mod tests {
             config(&submit(ProviderClass::SmtpEmail, &original, &text)),
             json!({"SMTP_SERVER": "other"})
         );
+    }
+
+    #[test]
+    fn keeps_only_the_secret_of_the_chosen_login_method() {
+        let url = "https://login.example/token";
+        let original = json!({"SMTP_PASSWORD": SECRET_MASK, "OAUTH_CLIENT_SECRET": SECRET_MASK});
+        for (url, expected) in [
+            (url, json!({"OAUTH_URL": url, "OAUTH_CLIENT_SECRET": SECRET_MASK})),
+            ("", json!({"SMTP_PASSWORD": SECRET_MASK})),
+        ] {
+            let fields = [("OAUTH_URL", url), ("SMTP_PASSWORD", ""), ("OAUTH_CLIENT_SECRET", "")];
+            assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &fields)), expected);
+        }
     }
 
     #[test]

@@ -20,7 +20,7 @@ use super::form::{FormValues, Problem, Provider, TestResult};
 use super::form_mapping::{self, Draft};
 use super::view::{ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
-use crate::admin::flash::Flash;
+use crate::admin::flash::{Flash, session_csrf};
 use crate::layout::Section;
 
 /// Default provider timeout in seconds.
@@ -96,7 +96,9 @@ fn row(provider: &ListedProvider) -> Row {
 
 /// Returns the provider's host or path, taken from its first setting. URLs are reduced to host and port.
 fn location(kind: ProviderClass, config: &Value) -> String {
-    let first = fields_of(kind).next().and_then(|field| config.get(field.key)?.as_str());
+    let first = fields_of(kind)
+        .next()
+        .map(|field| config.get(field.key).and_then(Value::as_str).unwrap_or(field.default_value()));
     let first = first.unwrap_or_default();
     let Some((_, rest)) = first.split_once("://") else { return first.to_owned() };
     let host = rest.split(['/', '?']).next().unwrap_or_default();
@@ -172,8 +174,11 @@ impl ProviderContext {
         draft: Option<&Draft>,
     ) -> Result<ActionOutcome, Failure> {
         let page = url(self.channel, &self.name);
+        let csrf = session_csrf(call).to_owned();
         let redirect = |keyword, page: &str| {
-            ActionOutcome::Reply(Flash { action: keyword, subject: &self.name, count: 1 }.redirect_to(page))
+            ActionOutcome::Reply(
+                Flash { action: keyword, subject: &self.name, count: 1 }.redirect_in_session(&csrf, page),
+            )
         };
         match (action, draft) {
             ("save", Some(draft)) => {
@@ -300,6 +305,7 @@ mod tests {
                 "sms.example:8443",
             ),
             (ProviderClass::SmtpEmail, json!({"SMTP_SERVER": "mail.example"}), "mail.example"),
+            (ProviderClass::TwilioSms, json!({}), "api.twilio.com"),
             (ProviderClass::FileSms, json!({}), ""),
         ] {
             assert_eq!(location(kind, &config), expected);

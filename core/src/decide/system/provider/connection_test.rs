@@ -90,7 +90,8 @@ fn test(
 
 fn test_message(channel: Channel, to: &str) -> Content {
     let wording = match channel {
-        Channel::Sms | Channel::Push => MessageBody::Sms(SmsText::new(TEST_TEXT)),
+        Channel::Push => MessageBody::Push,
+        Channel::Sms => MessageBody::Sms(SmsText::new(TEST_TEXT)),
         Channel::Email => MessageBody::Mail(MailText { body: Some(TEST_TEXT.into()), ..MailText::default() }),
         Channel::Voice => MessageBody::Call(CallText { message: "{otp}".into(), language: None }),
     };

@@ -5,6 +5,9 @@
 
 use std::sync::Arc;
 
+use serde_json::Value;
+
+use super::validation::check_format_level;
 use super::{DelProvider, ProviderChangeOutcome, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plain};
@@ -77,7 +80,7 @@ fn provider_params(channel: Channel) -> ProviderParams {
 }
 
 fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), Stop> {
-    check_class(channel, class)?;
+    check_format_level(cx, check_class(channel, class)?, &Value::Null)?;
     // Fails if the provider is managed.
     provider_params(channel).stored(cx)?;
     let key = Key::Provider(channel, NAME.into());
@@ -157,19 +160,19 @@ mod tests {
 
     #[test]
     fn legacy_config_creates_imported_default() {
-        for (channel, key, class) in [
-            (Channel::Sms, "SMSProviderConfig", HTTP_CLASS),
-            (Channel::Email, "linotp.EmailProviderConfig", SMTP_CLASS),
+        for (channel, key, class, password) in [
+            (Channel::Sms, "SMSProviderConfig", HTTP_CLASS, "PASSWORD"),
+            (Channel::Email, "linotp.EmailProviderConfig", SMTP_CLASS, "SMTP_PASSWORD"),
         ] {
             let mut state = default_state();
             assert_eq!(provider(&mut state, channel), None);
-            let reply = set(&mut state, &[(key, r#"{"PASSWORD":"hunter2"}"#)]);
+            let reply = set(&mut state, &[(key, &format!(r#"{{"{password}":"hunter2"}}"#))]);
             assert_eq!(reply, Ok(vec![format!("setConfig {key}:XXXXXXXX")]));
             assert!(!format!("{:?}", state.last_audit()).contains("hunter2"));
             let expected = ProviderView {
                 class: class.to_owned(),
                 timeout: "10".to_owned(),
-                config: Some(r#"{"PASSWORD":"********"}"#.to_owned()),
+                config: Some(format!(r#"{{"{password}":"********"}}"#)),
                 is_default: true,
             };
             assert_eq!(provider(&mut state, channel), Some(expected));
@@ -230,9 +233,12 @@ mod tests {
     #[test]
     fn rejects_invalid_definition() {
         let mut state = default_state();
-        for entry in
-            [("SMSProvider", "os.system"), ("SMSProviderConfig", "hunter2"), ("EmailProvider", HTTP_CLASS)]
-        {
+        for entry in [
+            ("SMSProvider", "os.system"),
+            ("SMSProviderConfig", "hunter2"),
+            ("SMSProviderConfig", r#"{"PASWORD":"hunter2"}"#),
+            ("EmailProvider", HTTP_CLASS),
+        ] {
             let refusal = set(&mut state, &[entry]).unwrap_err();
             assert!(matches!(refusal, Refusal::InvalidParameter { .. }), "{entry:?}: {refusal}");
             assert!(!format!("{refusal} {:?}", state.last_audit()).contains("hunter2"));

@@ -1,0 +1,33 @@
+//! Messages for findings about message providers.
+
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::fields::ignored_settings::IgnoredSetting;
+use tessera_core::record::Channel;
+use tessera_core::user::ProviderName;
+
+use super::{Description, Object, names, shell_quote};
+
+pub(crate) fn ignored_settings(
+    language: Language,
+    channel: Channel,
+    name: &ProviderName,
+    settings: &[IgnoredSetting],
+) -> Description {
+    let keys: Vec<&str> = settings.iter().map(|setting| setting.key.as_str()).collect();
+    let flags: Vec<String> = keys.iter().map(|key| format!("--unset={}", shell_quote(key))).collect();
+    let (channel, keys, reasons) = (channel.name(), keys.join(", "), names(settings).join("; "));
+    Description {
+        object: Object::Provider,
+        names: names(&[name]),
+        message: say!(
+            language,
+            "The {channel} provider {name} ignores some of its settings: {reasons}.",
+            "Der Anbieter {name} ({channel}) ignoriert diese Einstellungen: {keys}."
+        ),
+        fix: language
+            .say("Correct or remove these settings.", "Korrigieren oder entfernen Sie diese Einstellungen.")
+            .to_owned(),
+        command: Some(format!("tessera provider add {name} --type {channel} {}", flags.join(" "))),
+    }
+}

@@ -1,0 +1,53 @@
+//! Retries temporary failures within the time that a provider has for one message.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::ProviderError;
+use super::settings::Settings;
+
+const FIRST_DELAY: Duration = Duration::from_millis(250);
+/// Short, because nodes compete for a mail server's connections, and a deferred mail was certainly not sent.
+const SMTP_DELAY_MAX: Duration = Duration::from_millis(750);
+/// Longer, because a gateway that reports an error may have sent the message anyway.
+const HTTP_DELAY_MAX: Duration = Duration::from_secs(2);
+/// A delayed attempt starts only if at least this much time is left.
+pub(super) const ATTEMPT_TIME_MIN: Duration = Duration::from_millis(500);
+
+/// Repeats `attempt` while it fails with [`ProviderError::Temporary`]. Returns [`ProviderError::Busy`] as soon as the
+/// next attempt would start too close to the deadline.
+pub(super) async fn with_retries<F>(
+    settings: &Settings,
+    attempt: impl Fn() -> F,
+) -> Result<String, ProviderError>
+where
+    F: Future<Output = Result<String, ProviderError>>,
+{
+    let delay_max = if settings.class.uses_smtp() { SMTP_DELAY_MAX } else { HTTP_DELAY_MAX };
+    let mut delay = FIRST_DELAY;
+    let mut timeout_error = ProviderError::Unavailable("timed out".to_owned());
+    loop {
+        let (problem, retry_after) = match timeout_at(settings.deadline, Box::pin(attempt())).await {
+            Ok(Err(ProviderError::Temporary { problem, retry_after })) => (problem, retry_after),
+            Ok(result) => return result,
+            Err(_) => return Err(timeout_error),
+        };
+        let pause = with_jitter(delay).max(retry_after.unwrap_or_default());
+        let time_left = settings.deadline.saturating_duration_since(Instant::now());
+        if pause.saturating_add(ATTEMPT_TIME_MIN) > time_left {
+            return Err(ProviderError::Busy(problem));
+        }
+        tracing::debug!(%problem, ?pause, "retrying a message after a temporary failure");
+        // A retry has only part of the time, so its timeout is no reason to block the provider.
+        timeout_error = ProviderError::Busy(format!("{problem}; the retry timed out"));
+        sleep(pause).await;
+        delay = (delay * 2).min(delay_max);
+    }
+}
+
+/// Shortens the delay by up to half, so that messages that were deferred together are not retried together.
+fn with_jitter(delay: Duration) -> Duration {
+    let percent = 50 + getrandom::u32().unwrap_or_default() % 51;
+    delay * percent / 100
+}

@@ -1,0 +1,152 @@
+//! SMS through Twilio's Messages API and Vonage's SMS API.
+
+use reqwest::Url;
+use serde_json::Value;
+use tessera_core::secret::SecretText;
+
+use super::http_client::{HttpAuth, Reply, client, send};
+use super::settings::{Settings, as_text};
+use super::{ProviderError, refused, temporary};
+
+/// Length of a Twilio resource ID: two letters and 32 hex digits.
+const TWILIO_SID_LEN: usize = 34;
+/// Vonage's statuses for throttling, an internal error and too many connections.
+const VONAGE_TEMPORARY: [u16; 3] = [1, 5, 10];
+
+pub(super) async fn send_twilio(
+    settings: &Settings,
+    to: &str,
+    text: &SecretText,
+) -> Result<String, ProviderError> {
+    let (from, to) = (settings.required("FROM")?, international(to));
+    let is_service = from.starts_with("MG") && from.len() == TWILIO_SID_LEN;
+    let from_key = if is_service { "MessagingServiceSid" } else { "From" };
+    let form = [("To", to.as_str()), (from_key, from), ("Body", text.expose())];
+    let client = client(settings).await?;
+    let request = client.post(twilio_url(settings)?).form(&form);
+    let body = twilio_body(send(&client, request, twilio_auth(settings)?).await?)?;
+    let message: Value = serde_json::from_str(&body).unwrap_or_default();
+    let status = message.get("status").and_then(Value::as_str);
+    if message.get("sid").is_none() || matches!(status, Some("failed" | "undelivered" | "canceled")) {
+        return Err(ProviderError::ErrorReply {
+            problem: "Twilio did not queue the message".to_owned(),
+            reply: body,
+        });
+    }
+    Ok(body)
+}
+
+/// Checks the credentials by listing one message. API keys may not read the account itself.
+pub(super) async fn probe_twilio(settings: &Settings) -> Result<(), ProviderError> {
+    let client = client(settings).await?;
+    let request = client.get(twilio_url(settings)?).query(&[("PageSize", "1")]);
+    twilio_body(send(&client, request, twilio_auth(settings)?).await?).map(drop)
+}
+
+fn twilio_url(settings: &Settings) -> Result<Url, ProviderError> {
+    api_url(settings, &["2010-04-01", "Accounts", settings.required("ACCOUNT_SID")?, "Messages.json"])
+}
+
+fn twilio_auth(settings: &Settings) -> Result<HttpAuth, ProviderError> {
+    let user_key = if settings.text("KEY_SID").is_some() { "KEY_SID" } else { "ACCOUNT_SID" };
+    basic_auth(settings, user_key, "AUTH_TOKEN")
+}
+
+fn twilio_body(reply: Reply) -> Result<String, ProviderError> {
+    reply.into_body_or_explain(|error| Some(format!("Twilio error {}", error.get("code")?.as_u64()?)))
+}
+
+pub(super) async fn send_vonage(
+    settings: &Settings,
+    to: &str,
+    text: &SecretText,
+) -> Result<String, ProviderError> {
+    let to = international(to);
+    let form = [
+        ("to", to.trim_start_matches('+')),
+        ("from", settings.required("FROM")?.trim_start_matches('+')),
+        ("text", text.expose()),
+        ("type", if text.expose().is_ascii() { "text" } else { "unicode" }),
+    ];
+    let client = client(settings).await?;
+    let request = client.post(api_url(settings, &["sms", "json"])?).form(&form);
+    let body = send(&client, request, basic_auth(settings, "KEY", "SECRET")?).await?.into_body()?;
+    let problem = match worst_vonage_status(&body) {
+        Some(0) => return Ok(body),
+        Some(status) if VONAGE_TEMPORARY.contains(&status) => {
+            return Err(temporary(describe_vonage_status(status)));
+        }
+        Some(status) => describe_vonage_status(status),
+        None => "the reply contains no Vonage status".to_owned(),
+    };
+    Err(ProviderError::ErrorReply { problem, reply: body })
+}
+
+/// Checks the credentials by reading the account's balance.
+pub(super) async fn probe_vonage(settings: &Settings) -> Result<(), ProviderError> {
+    let client = client(settings).await?;
+    let request = client.get(api_url(settings, &["account", "get-balance"])?);
+    send(&client, request, basic_auth(settings, "KEY", "SECRET")?).await?.into_body().map(drop)
+}
+
+/// Vonage reports failures with HTTP status 200, and has one status for each part of a long message.
+fn worst_vonage_status(body: &str) -> Option<u16> {
+    let reply: Value = serde_json::from_str(body).ok()?;
+    let parts = reply.get("messages")?.as_array()?;
+    let statuses: Option<Vec<u16>> =
+        parts.iter().map(|part| as_text(part.get("status")?).parse().ok()).collect();
+    statuses?.into_iter().max_by_key(|status| (*status != 0, !VONAGE_TEMPORARY.contains(status)))
+}
+
+/// Vonage's own error text is not logged, because it could quote the message.
+fn describe_vonage_status(status: u16) -> String {
+    let meaning = match status {
+        1 | 10 => " (throttled)",
+        2 | 3 => " (missing or invalid parameter)",
+        4 => " (invalid credentials)",
+        5 => " (internal error)",
+        9 => " (insufficient credit)",
+        15 => " (invalid sender)",
+        _ => "",
+    };
+    format!("Vonage returned status {status}{meaning}")
+}
+
+fn api_url(settings: &Settings, path: &[&str]) -> Result<Url, ProviderError> {
+    let invalid = || refused("API_URL is not a valid URL");
+    let mut url = Url::parse(settings.text_or_default("API_URL")).map_err(|_| invalid())?;
+    url.path_segments_mut().map_err(|()| invalid())?.pop_if_empty().extend(path);
+    Ok(url)
+}
+
+fn basic_auth(settings: &Settings, user_key: &str, password_key: &str) -> Result<HttpAuth, ProviderError> {
+    let user = settings.required(user_key)?.to_owned();
+    Ok(HttpAuth::Basic { user, password: settings.required_secret(password_key)?.expose().to_owned() })
+}
+
+/// Converts numbers such as `0049 170 111` and `+49 (0)170-111` to E.164. Never guesses a country code.
+fn international(number: &str) -> String {
+    let compact = |text: &str| text.replace(|c: char| !c.is_ascii_digit() && c != '+', "");
+    let without_trunk_prefix = compact(&number.replace("(0)", ""));
+    match without_trunk_prefix.strip_prefix('+').or_else(|| without_trunk_prefix.strip_prefix("00")) {
+        Some(digits) => format!("+{digits}"),
+        None => compact(number),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn normalizes_phone_numbers() {
+        for (number, expected) in [
+            ("+49 (0)170-111", "+49170111"),
+            ("0049 170/111", "+49170111"),
+            ("(+1) 555.0100", "+15550100"),
+            ("(0)170 111", "0170111"),
+        ] {
+            assert_eq!(international(number), expected);
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! The connection parameters of a mail server, read from a provider's settings.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lettre::transport::smtp::authentication::Credentials;
+use lettre::transport::smtp::extension::ClientId;
+use rustls::ClientConfig;
+use tessera_core::fields::provider::OAUTH_URL;
+use tessera_core::message::provider_class::ProviderClass;
+use tessera_core::secret::SecretText;
+
+use crate::error::error_chain;
+use crate::message::mime::mailbox;
+use crate::message::oauth::is_loopback;
+use crate::message::settings::{Settings, as_text};
+use crate::message::{ProviderError, refused};
+use crate::tls::{client_config, client_config_with_identity};
+
+/// Default sender, whose domain is used in EHLO.
+const DEFAULT_SENDER: &str = "linotp@example.com";
+const HOSTNAME_FILE: &str = "/proc/sys/kernel/hostname";
+
+pub(super) struct Server {
+    pub(super) host: String,
+    pub(super) port: u16,
+    pub(super) connect_timeout: Duration,
+    pub(super) hello: ClientId,
+    pub(super) encryption: Encryption,
+    /// Empty for [`Login::Anonymous`].
+    pub(super) user: String,
+    pub(super) login: Login,
+}
+
+pub(super) enum Encryption {
+    None,
+    StartTls(Arc<ClientConfig>),
+    Implicit(Arc<ClientConfig>),
+}
+
+pub(super) enum Login {
+    Anonymous,
+    Password(Credentials),
+    Oauth,
+}
+
+/// The names of the SMTP settings, which differ between e-mail providers and SMS-by-e-mail providers.
+struct SettingNames {
+    server: &'static str,
+    port: &'static str,
+    user: &'static str,
+    password: &'static str,
+    start_tls: &'static str,
+    use_ssl: &'static str,
+    sender: &'static str,
+}
+
+const EMAIL: SettingNames = SettingNames {
+    server: "SMTP_SERVER",
+    port: "SMTP_PORT",
+    user: "SMTP_USER",
+    password: "SMTP_PASSWORD",
+    start_tls: "START_TLS",
+    use_ssl: "USE_SSL",
+    sender: "EMAIL_FROM",
+};
+
+const SMS: SettingNames = SettingNames {
+    server: "mailserver",
+    port: "mailserver_port",
+    user: "mailuser",
+    password: "mailpassword",
+    start_tls: "start_tls",
+    use_ssl: "use_ssl",
+    sender: "mailsender",
+};
+
+/// Returns the EHLO name: the configured one, else the host name if it is fully qualified, else the sender's domain.
+///
+/// The library's default is `[127.0.0.1]`, which some servers reject, including Google's relay.
+async fn ehlo_name(settings: &Settings, names: &SettingNames) -> ClientId {
+    if let Some(name) = settings.text("HELLO_NAME") {
+        return ClientId::Domain(name.to_owned());
+    }
+    let own = tokio::fs::read_to_string(HOSTNAME_FILE).await.unwrap_or_default();
+    let is_qualified = |name: &&str| name.contains('.') && !name.starts_with("localhost");
+    if let Some(name) = Some(own.trim()).filter(is_qualified) {
+        return ClientId::Domain(name.to_owned());
+    }
+    let sender = mailbox(settings.text(names.sender).unwrap_or(DEFAULT_SENDER));
+    sender.map_or_else(|_| ClientId::default(), |sender| ClientId::Domain(sender.email.domain().to_owned()))
+}
+
+impl Server {
+    pub(super) async fn from_settings(settings: &Settings) -> Result<Self, ProviderError> {
+        let names = if settings.class == ProviderClass::SmtpSms { &SMS } else { &EMAIL };
+        let server = settings.required(names.server)?;
+        let (host, port) = match server.rsplit_once(':') {
+            Some((host, port)) if !host.contains(':') => (host, port.parse().ok()),
+            _ => (server, None),
+        };
+        let (encryption, default_port) = if settings.is_on(names.use_ssl) {
+            (Encryption::Implicit(tls_config(settings).await?), 465)
+        } else if settings.is_on(names.start_tls) {
+            (Encryption::StartTls(tls_config(settings).await?), 587)
+        } else {
+            (Encryption::None, 25)
+        };
+        let (user, login) = login(settings, names)?;
+        if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !is_loopback(host) {
+            return Err(refused(format!("OAuth requires {} or {}", names.start_tls, names.use_ssl)));
+        }
+        Ok(Self {
+            host: host.to_owned(),
+            port: settings.port(names.port).or(port).unwrap_or(default_port),
+            connect_timeout: settings.total_timeout,
+            hello: ehlo_name(settings, names).await,
+            encryption,
+            user,
+            login,
+        })
+    }
+}
+
+/// Returns the user name and the login method. With OAuth, the user defaults to the sender.
+fn login(settings: &Settings, names: &SettingNames) -> Result<(String, Login), ProviderError> {
+    Ok(match (settings.text(names.user), settings.text(OAUTH_URL.key)) {
+        (Some(user), Some(_)) => (user.to_owned(), Login::Oauth),
+        (None, Some(_)) => (mailbox(settings.required(names.sender)?)?.email.to_string(), Login::Oauth),
+        (Some(user), None) => {
+            let password = settings.value(names.password).map(as_text).unwrap_or_default();
+            (user.to_owned(), Login::Password(Credentials::new(user.to_owned(), password)))
+        }
+        (None, None) => (String::new(), Login::Anonymous),
+    })
+}
+
+/// An unusable client certificate fails a test but not a login, because the server may not require the certificate.
+async fn tls_config(settings: &Settings) -> Result<Arc<ClientConfig>, ProviderError> {
+    let trusted = settings.trust_setting().await?;
+    let config = settings.identity().await.and_then(|identity| {
+        client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose))
+            .map_err(|error| refused(error_chain(&error)))
+    });
+    match config {
+        Err(problem) if !settings.is_test => {
+            let config = client_config(trusted.as_trust()).map_err(refused)?;
+            tracing::warn!(%problem, "failed to load the client certificate; connecting without it");
+            Ok(Arc::new(config))
+        }
+        config => config.map(Arc::new),
+    }
+}

@@ -1,0 +1,131 @@
+//! Opens SMTP connections. TLS is set up here, because lettre cannot send a client certificate with its chain.
+
+use std::io;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use lettre::transport::smtp::Error;
+use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
+use lettre::transport::smtp::commands::Starttls;
+use rustls::pki_types::ServerName;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::{TcpStream, lookup_host};
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+
+use super::server::{Encryption, Server};
+use crate::message::{ProviderError, refused, temporary};
+use crate::tls::describe_tls_error;
+
+/// lettre expects a greeting on every new stream, but a server sends none after STARTTLS.
+const SYNTHETIC_GREETING: &[u8] = b"220 ready\r\n";
+
+/// Returns a connection that is encrypted as configured and has completed EHLO.
+pub(super) async fn connect(server: &Server) -> Result<AsyncSmtpConnection, ProviderError> {
+    let socket = open_socket(server).await.map_err(|error| unavailable(&error))?;
+    let (socket, config, greeting) = match &server.encryption {
+        Encryption::None => return greet(server, Box::new(socket)).await,
+        Encryption::Implicit(config) => (socket, config, &[][..]),
+        Encryption::StartTls(config) => (request_tls(server, socket).await?, config, SYNTHETIC_GREETING),
+    };
+    let name = ServerName::try_from(server.host.clone()).map_err(refused)?;
+    let handshake = TlsConnector::from(Arc::clone(config)).connect(name, socket);
+    let stream = handshake.await.map_err(|error| unavailable(&error))?;
+    greet(server, Box::new(EncryptedStream { greeting, stream })).await
+}
+
+/// Classifies an error by its reply code: 4xx is temporary and 5xx is final (RFC 5321, section 4.2.1).
+pub(super) fn classify_error(error: Error) -> ProviderError {
+    if error.is_transient() {
+        temporary(error)
+    } else if error.is_permanent() || error.is_client() {
+        refused(error)
+    } else {
+        ProviderError::Unavailable(error.to_string())
+    }
+}
+
+fn unavailable(error: &io::Error) -> ProviderError {
+    ProviderError::Unavailable(
+        describe_tls_error(error).unwrap_or_else(|| format!("failed to connect: {error}")),
+    )
+}
+
+/// Tries each of the server's addresses in turn.
+async fn open_socket(server: &Server) -> io::Result<TcpStream> {
+    let mut last_error = io::Error::other("the host name has no address");
+    for address in lookup_host((server.host.as_str(), server.port)).await? {
+        match timeout(server.connect_timeout, TcpStream::connect(address)).await {
+            // lettre writes a mail and its terminator separately, which would wait for a delayed ACK.
+            Ok(Ok(socket)) => return socket.set_nodelay(true).map(|()| socket),
+            Ok(Err(error)) => last_error = error,
+            Err(elapsed) => last_error = elapsed.into(),
+        }
+    }
+    Err(last_error)
+}
+
+async fn greet(
+    server: &Server,
+    stream: Box<dyn AsyncTokioStream>,
+) -> Result<AsyncSmtpConnection, ProviderError> {
+    AsyncSmtpConnection::connect_with_transport(stream, &server.hello).await.map_err(classify_error)
+}
+
+/// Runs the dialogue up to STARTTLS, and discards everything received in plain text (RFC 3207, section 4.2).
+async fn request_tls(server: &Server, socket: TcpStream) -> Result<TcpStream, ProviderError> {
+    // lettre never gives a stream back, so it gets a duplicate.
+    let socket = socket.into_std().map_err(|error| unavailable(&error))?;
+    let duplicate = socket.try_clone().and_then(TcpStream::from_std).map_err(|error| unavailable(&error))?;
+    let mut connection = greet(server, Box::new(duplicate)).await?;
+    if !connection.can_starttls() {
+        return Err(refused("the server does not offer STARTTLS"));
+    }
+    connection.command(Starttls).await.map_err(classify_error)?;
+    drop(connection);
+    TcpStream::from_std(socket).map_err(|error| unavailable(&error))
+}
+
+/// A TLS stream that yields `greeting` before the server's data.
+#[derive(Debug)]
+struct EncryptedStream {
+    greeting: &'static [u8],
+    stream: TlsStream<TcpStream>,
+}
+
+impl AsyncTokioStream for EncryptedStream {
+    fn peer_addr(&self) -> io::Result<SocketAddr> {
+        self.stream.get_ref().0.peer_addr()
+    }
+}
+
+impl AsyncRead for EncryptedStream {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        if self.greeting.is_empty() {
+            Pin::new(&mut self.stream).poll_read(cx, buffer)
+        } else {
+            Pin::new(&mut self.greeting).poll_read(cx, buffer)
+        }
+    }
+}
+
+impl AsyncWrite for EncryptedStream {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.stream).poll_write(cx, bytes)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(cx)
+    }
+}

@@ -1,0 +1,165 @@
+//! Rejects provider definitions that would not work as written.
+
+use serde_json::Value;
+
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decision::Refusal;
+use crate::fields::ignored_settings::{IgnoredSetting, Reason, ignored_settings, is_set};
+use crate::fields::provider::{OAUTH_URL, fields};
+use crate::message::provider_class::ProviderClass;
+
+/// Maximum number of settings named in one error.
+const REPORTED_MAX: usize = 5;
+
+/// Rejects features that nodes of an older version cannot use.
+pub(super) fn check_format_level(
+    cx: &mut Context<'_>,
+    class: ProviderClass,
+    config: &Value,
+) -> Result<(), Refusal> {
+    let is_preset = matches!(class, ProviderClass::TwilioSms | ProviderClass::VonageSms);
+    if (is_preset || is_set(config, OAUTH_URL.key)) && format_level(cx) < GUARDS_LEVEL {
+        return Err(Refusal::Other(
+            "Twilio, Vonage and OAuth can be configured once all nodes run this version".to_owned(),
+        ));
+    }
+    Ok(())
+}
+
+/// Rejects settings that would be ignored. Those that are unchanged from `stored` pass, so that the provider stays
+/// editable.
+pub(super) fn check_settings(class: ProviderClass, config: &Value, stored: &Value) -> Result<(), Refusal> {
+    let already_ignored = ignored_settings(class, stored);
+    let is_unchanged = |setting: &IgnoredSetting| {
+        config.get(&setting.key) == stored.get(&setting.key) && already_ignored.contains(setting)
+    };
+    let rejected: Vec<IgnoredSetting> = ignored_settings(class, config)
+        .into_iter()
+        .filter(|setting| !setting.reason.is_tolerated() && !is_unchanged(setting))
+        .take(REPORTED_MAX)
+        .collect();
+    if rejected.is_empty() {
+        return Ok(());
+    }
+    let mut problems: Vec<String> = rejected.iter().map(ToString::to_string).collect();
+    if rejected.iter().any(|setting| setting.reason == Reason::Unknown { suggestion: None }) {
+        let keys: Vec<&str> = fields(class).iter().map(|field| field.key).collect();
+        problems.push(format!("valid settings are {}", keys.join(", ")));
+    }
+    Err(Refusal::invalid("config", problems.join("; ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use serde_json::json;
+
+    use super::*;
+    use crate::decide::system::doctor::{CheckConfiguration, Finding};
+    use crate::decide::system::provider::{ProviderParams, SetProvider};
+    use crate::record::{Channel, Key, ProviderV1, Record};
+    use crate::sealed_fields::provider_context;
+    use crate::secret::{Purpose, SecretText};
+    use crate::test_state::TestState;
+
+    const MAIL: &str = "SMTPEmailProvider";
+    const HTTP: &str = "HttpSMSProvider";
+
+    fn save(state: &mut TestState, class: &str, config: &Value) -> Result<(), String> {
+        let channel = Channel::ALL.into_iter().find(|channel| ProviderClass::find(*channel, class).is_some());
+        let channel = channel.map(|channel| channel.name().to_owned());
+        let request = SetProvider {
+            params: ProviderParams { channel, name: Some("main".into()), managed: None },
+            class: Some(class.into()),
+            timeout: Some("5".into()),
+            config: Some(SecretText::new(config.to_string())),
+            default: false,
+        };
+        state.run(&request).map_err(|refusal| refusal.to_string())
+    }
+
+    #[test]
+    fn settings_without_effect_are_rejected() {
+        for (class, config, expected) in [
+            (MAIL, json!({"STARTTLS": true}), "did you mean START_TLS?"),
+            (MAIL, json!({"PASSWORD": "hunter2"}), "did you mean SMTP_PASSWORD?"),
+            (MAIL, json!({"START_TLS": "yes"}), "must be true or false"),
+            (MAIL, json!({"SMTP_PORT": 70000}), "must be a number"),
+            (MAIL, json!({"MAX_CONNECTIONS": 0}), "must be a number from 1"),
+            (MAIL, json!({"TIMEOUT": "soon"}), "number of seconds"),
+            (MAIL, json!({"CLIENT_CERTIFICATE_FILE": "/a.pem"}), "without TLS"),
+            (MAIL, json!({"USE_SSL": true, "KEYFILE": "/a.pem"}), "without a client certificate"),
+            (MAIL, json!({"OAUTH_CLIENT_SECRET": "hunter2"}), "without OAUTH_URL"),
+            (MAIL, json!({"OAUTH_URL": "https://a.example", "SMTP_PASSWORD": "hunter2"}), "with OAuth"),
+            (HTTP, json!({"HTTP_METHOD": "GET"}), "did you mean HTTP_Method?"),
+            (HTTP, json!({"HEADERS": "X-Key: hunter2"}), "must be a JSON object"),
+            (HTTP, json!({"RETURN_SUCCESS": 100}), "must be a string"),
+            (HTTP, json!({"URL": "http://a.example", "SERVER_CERTIFICATE": "/a.pem"}), "without TLS"),
+            ("RestSMSProvider", json!({"RETURN_SUCCESS": "OK"}), "valid settings are URL, "),
+            ("SMPPSMSProvider", json!({"use_ssl": true}), "'use_ssl' is not a setting"),
+            ("TwilioSMSProvider", json!({"URL": "https://a.example"}), "did you mean API_URL?"),
+            ("CustomVoiceProvider", json!({"twilioConfig": {"voise": "a"}}), "twilioConfig.voice?"),
+            ("DefaultPushProvider", json!({"HEADERS": {"a": "b"}}), "'HEADERS' is not a setting"),
+        ] {
+            let mut state = TestState::new();
+            state.set_level(GUARDS_LEVEL);
+            let error = save(&mut state, class, &config).unwrap_err();
+            assert!(error.contains(expected) && !error.contains("hunter2"), "{config}: {error}");
+        }
+    }
+
+    #[test]
+    fn linotp_settings_are_accepted() {
+        for (class, config) in [
+            (MAIL, json!({"START_TLS": "True", "CERTFILE": "/a", "KEYFILE": "/b", "TIMEOUT": 5})),
+            (MAIL, json!({"SMTP_PORT": "25", "SMTP_USER": "", "CERTFILE": null})),
+            (HTTP, json!({"RETURN_SUCCESS": "ID", "RETURN_FAIL": "ERR", "timeout": "3,5"})),
+            (HTTP, json!({"PREFERRED_HTTPLIB": "urllib", "PROXY": {"http": "http://a.example"}})),
+            ("RestSMSProvider", json!({"TIMEOUT": [3, 30], "SERVER_CERTIFICATE": false})),
+            ("SmtpSMSProvider", json!({"use_ssl": true, "certfile": "/a", "raise_exception": true})),
+            ("SMPPSMSProvider", json!({"source_addr_ton": "5", "TIMEOUT": 5})),
+            ("FileSMSProvider", json!({"file": "a", "MSISDN": true})),
+            ("CustomVoiceProvider", json!({"access_certificate": "/a", "twilioConfig": {"voice": "a"}})),
+            ("DefaultPushProvider", json!({"push_url": ["https://a.example"], "timeout": "3"})),
+        ] {
+            assert_eq!(save(&mut TestState::new(), class, &config), Ok(()), "{config}");
+        }
+    }
+
+    #[test]
+    fn stored_ignored_settings_are_reported_but_do_not_block_edits() {
+        let mut state = TestState::new();
+        let context = provider_context(Channel::Email, &"main".into());
+        let config = state.keyring.seal(Purpose::Provider, &context, br#"{"TLS":1}"#, [1; 12]).unwrap();
+        let stored = ProviderV1 { class: MAIL.into(), timeout: "5".into(), config, managed: None };
+        state.put(Key::Provider(Channel::Email, "main".into()), Record::Provider(Arc::new(stored)));
+        let finding = Finding::IgnoredProviderSettings {
+            channel: Channel::Email,
+            name: "main".into(),
+            settings: vec![IgnoredSetting {
+                key: "TLS".into(),
+                reason: Reason::Unknown { suggestion: None },
+            }],
+        };
+        assert_eq!(save(&mut state, MAIL, &json!({"TLS": 1, "SMTP_PORT": 25})), Ok(()));
+        assert!(state.run(&CheckConfiguration).unwrap().contains(&finding));
+        assert!(save(&mut state, MAIL, &json!({"TLS": 2})).is_err());
+        assert_eq!(save(&mut state, MAIL, &json!({})), Ok(()));
+        assert!(!state.run(&CheckConfiguration).unwrap().contains(&finding));
+    }
+
+    #[test]
+    fn presets_and_oauth_need_an_upgraded_cluster() {
+        let oauth = json!({"OAUTH_URL": "https://a.example"});
+        for (class, config) in
+            [("TwilioSMSProvider", json!({})), ("VonageSMSProvider", json!({})), (MAIL, oauth)]
+        {
+            let mut state = TestState::new();
+            state.set_level(GUARDS_LEVEL - 1);
+            assert!(save(&mut state, class, &config).unwrap_err().contains("all nodes"), "{class}");
+            state.set_level(GUARDS_LEVEL);
+            assert_eq!(save(&mut state, class, &config), Ok(()));
+        }
+    }
+}
