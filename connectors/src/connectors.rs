@@ -20,6 +20,7 @@ use crate::admin_password;
 use crate::backoff::Backoff;
 use crate::error::error_chain;
 use crate::message::{DeliveryError, Messenger};
+use crate::password::PasswordVerdict;
 use crate::resolver::{
     Definition, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver, ResolverError, SqlResolver,
     UserIdResolver,
@@ -156,7 +157,11 @@ impl Connectors {
             Question::CheckPassword { resolver, user_id, password } => {
                 let verdict =
                     self.resolver(resolver, keyring).await?.check_password(user_id, password).await?;
-                Answer::Verdict(verdict.is_match())
+                if let PasswordVerdict::Refused(restriction) = verdict {
+                    Answer::PasswordRefused(restriction)
+                } else {
+                    Answer::Verdict(verdict.is_match())
+                }
             }
             Question::PasswordFingerprint { resolver, user_id } => {
                 let version = self.resolver(resolver, keyring).await?.password_version(user_id).await?;

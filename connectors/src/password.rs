@@ -19,6 +19,7 @@ mod sha1_crypt;
 mod sha2_crypt;
 
 use subtle::ConstantTimeEq;
+use tessera_core::account::AccountRestriction;
 
 /// Maximum number of rounds in a stored hash.
 ///
@@ -34,7 +35,7 @@ pub const PASSWORD_BYTES_MAX: usize = 512;
 /// Minimum length of a hash with a scheme prefix.
 const HASH_BYTES_MIN: usize = 20;
 
-/// The result of comparing a submitted password with a stored hash.
+/// The result of checking a submitted password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PasswordVerdict {
     Match,
@@ -42,6 +43,8 @@ pub enum PasswordVerdict {
     Mismatch,
     /// The stored hash cannot be checked. Counts as a mismatch and should be logged.
     Unusable(UnusableHash),
+    /// The directory rejected the password because of the account's state.
+    Refused(AccountRestriction),
 }
 
 impl PasswordVerdict {

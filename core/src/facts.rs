@@ -6,6 +6,7 @@ use hmac::{Hmac, Mac};
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
+use crate::account::AccountRestriction;
 use crate::message::ProviderRef;
 use crate::message::template::Content;
 use crate::record::{Channel, ResolverV1};
@@ -276,6 +277,8 @@ pub enum Answer {
     Users(Vec<Arc<UserEntry>>),
     /// Answers `CheckPassword`, `VerifyPasswordHash`, `VerifySignature`.
     Verdict(bool),
+    /// Answers `CheckPassword` if the directory rejected the password because of the account's state.
+    PasswordRefused(AccountRestriction),
     /// Signals success for `LoadResolver` and `ListPermit`.
     Loaded,
     /// Answers `HashPassword` and `PasswordFingerprint`.

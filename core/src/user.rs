@@ -7,6 +7,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
+use crate::account::AccountRestriction;
 use crate::time::UnixMillis;
 
 /// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because a
@@ -116,10 +117,17 @@ pub struct AccountStatus {
     pub is_disabled: bool,
     /// When the account expires, if ever.
     pub expires_at: Option<UnixMillis>,
+    /// Why the directory would reject the correct password. Logins that do not use the password are unaffected.
+    pub restriction: Option<AccountRestriction>,
+    /// Whether this is a computer, managed service, trust or built-in account.
+    pub is_system: bool,
+    /// The `objectGUID`, which identifies the account across resolvers.
+    pub guid: Option<[u8; 16]>,
 }
 
 impl AccountStatus {
-    pub const ENABLED: Self = Self { is_disabled: false, expires_at: None };
+    pub const ENABLED: Self =
+        Self { is_disabled: false, expires_at: None, restriction: None, is_system: false, guid: None };
 }
 
 /// A user as returned by a resolver. Never contains a password or its hash.

@@ -143,6 +143,7 @@ impl NodeMetrics {
                 Answer::User(_)
                 | Answer::Users(_)
                 | Answer::Verdict(_)
+                | Answer::PasswordRefused(_)
                 | Answer::Loaded
                 | Answer::Hash(_)
                 | Answer::SigningKey(_)

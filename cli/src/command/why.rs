@@ -38,9 +38,10 @@ impl WhyArgs {
         let diagnosis = Diagnosis::deserialize(result).context("invalid reply to /admin/why")?;
         let code = result.pointer("/last_login/reason").and_then(Value::as_str);
         let code = code.or_else(|| code_from_detail(&diagnosis));
+        let password_problem = result.get("password_problem").and_then(Value::as_str);
         match format {
-            Format::Json => output::json(&value(&diagnosis, code))?,
-            Format::Text => print(&diagnosis, code),
+            Format::Json => output::json(&value(&diagnosis, code, password_problem))?,
+            Format::Text => print(&diagnosis, code, password_problem),
         }
         Ok(())
     }
@@ -52,7 +53,7 @@ fn code_from_detail(diagnosis: &Diagnosis) -> Option<&'static str> {
     FailureReason::from_detail(&login.detail).map(FailureReason::code)
 }
 
-fn value(diagnosis: &Diagnosis, code: Option<&str>) -> Value {
+fn value(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&str>) -> Value {
     let token = |token: &DiagnosedToken| {
         json!({
             "serial": token.serial, "type": token.token_type, "description": token.description,
@@ -68,12 +69,19 @@ fn value(diagnosis: &Diagnosis, code: Option<&str>) -> Value {
     json!({
         "reason": diagnosis.reason, "user": diagnosis.user, "realm": diagnosis.realm, "rules": diagnosis.rules,
         "tokens": diagnosis.tokens.iter().map(token).collect::<Vec<_>>(),
-        "last_login": diagnosis.last_login.as_ref().map(login),
+        "last_login": diagnosis.last_login.as_ref().map(login), "password_problem": password_problem,
     })
 }
 
-fn print(diagnosis: &Diagnosis, code: Option<&str>) {
+fn print(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&str>) {
     output::line(&summary(diagnosis, code));
+    let unreported = password_problem.filter(|problem| *problem != diagnosis.reason);
+    if let Some(problem) = unreported.and_then(FailureReason::from_code) {
+        output::line(&format!(
+            "{}, so the portal and other logins with the password fail",
+            problem.sentence()
+        ));
+    }
     if !diagnosis.rules.is_empty() {
         output::line(&format!("these rules may still allow the login: {}", diagnosis.rules.join(", ")));
     }
@@ -132,6 +140,9 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
         Reason::AccountDisabled => "the account is disabled in Active Directory",
         Reason::AccountExpired => "the account has expired in Active Directory",
+        Reason::AccountLocked => "the account is locked in Active Directory; unlock it there",
+        Reason::PasswordExpired => "the password has expired in Active Directory",
+        Reason::PasswordMustChange => "the password must be changed in Active Directory",
     };
     format!("{user_label} cannot log in: {why}")
 }
@@ -156,6 +167,15 @@ fn failure_hint(code: Option<&str>) -> &'static str {
     match code.and_then(FailureReason::from_code) {
         Some(FailureReason::WrongPin) => ": the PIN was wrong; set a new one with `tessera token set-pin`",
         Some(FailureReason::WrongPassword) => ": the password was wrong",
+        Some(FailureReason::AccountLocked) => ": the account was locked in Active Directory",
+        Some(FailureReason::PasswordExpired) => ": the password had expired",
+        Some(FailureReason::PasswordMustChange) => ": the password had to be changed",
+        Some(FailureReason::OutsideLogonHours) => {
+            ": it was outside the account's logon hours in Active Directory"
+        }
+        Some(FailureReason::WorkstationNotAllowed) => {
+            ": the account is restricted to certain workstations; add the domain controllers to them"
+        }
         Some(FailureReason::WrongOtp) => {
             ": the PIN was correct, but the OTP was mistyped or already used, or the device is out of sync \
              (fix that with `tessera token resync`)"

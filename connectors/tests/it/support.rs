@@ -78,6 +78,7 @@ impl TestResolver {
         let (resolver, user_id, password) = (self.resolver.clone(), id.into(), SecretText::from(password));
         match self.ask(&Question::CheckPassword { resolver, user_id, password }).await {
             Answer::Verdict(verdict) => Ok(verdict),
+            Answer::PasswordRefused(_) => Ok(false),
             Answer::ResolverFailed(failure) => Err(failure.message),
             other => panic!("{other:?}"),
         }

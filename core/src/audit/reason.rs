@@ -4,6 +4,8 @@
 //! and [`FailureReason::from_detail`] derives the code from it. This way, rows written by older versions also get a
 //! code, all nodes use the same stored format, and a code never reveals more than its message.
 
+use crate::account::AccountRestriction;
+
 /// The placeholder in a message template.
 const PLACEHOLDER: &str = "{}";
 
@@ -143,6 +145,21 @@ impl FailureReason {
 
     pub(crate) fn sentence_with(self, value: &str) -> String {
         self.sentence().replacen(PLACEHOLDER, value, 1)
+    }
+}
+
+impl AccountRestriction {
+    #[must_use]
+    pub const fn reason(self) -> FailureReason {
+        match self {
+            Self::Disabled => FailureReason::AccountDisabled,
+            Self::Expired => FailureReason::AccountExpired,
+            Self::Locked => FailureReason::AccountLocked,
+            Self::PasswordExpired => FailureReason::PasswordExpired,
+            Self::PasswordMustChange => FailureReason::PasswordMustChange,
+            Self::LogonHours => FailureReason::OutsideLogonHours,
+            Self::Workstation => FailureReason::WorkstationNotAllowed,
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod account_status;
 pub mod user;
+pub(crate) mod user_listing;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use tessera_core::decide::selfservice::session::{InSession, SelfServiceAction, SessionCredential};
-use tessera_core::decide::selfservice::sign_in::SignIn;
+use tessera_core::decide::selfservice::sign_in::{ExplainedSignIn, SignIn, SignInFailure};
 use tessera_core::decide::stored::sessions::{IssuedSession, SessionKind};
 use tessera_core::decision::Refusal;
+use tessera_core::record::SessionStage;
 
 use super::Call;
 use crate::auth::cookie;
@@ -45,19 +46,27 @@ impl Call {
         &mut self,
         name: &str,
         request: SignIn,
-    ) -> Result<Option<(IssuedSession, tessera_core::record::SessionStage)>, Failure> {
+    ) -> Result<Option<(IssuedSession, SessionStage)>, Failure> {
+        Ok(self.explained_sign_in(name, request).await?.ok())
+    }
+
+    /// Like [`Self::sign_in`], but returns what the user may know about a rejection.
+    pub async fn explained_sign_in(
+        &mut self,
+        name: &str,
+        request: SignIn,
+    ) -> Result<Result<(IssuedSession, SessionStage), SignInFailure>, Failure> {
         let (session_kind, earliest) = (request.kind, tokio::time::Instant::now() + MIN_REJECTION_TIME);
-        match self.run_as(&format!("userservice/{name}"), request).await {
-            Ok(Some((issued, stage))) => {
-                self.attach_session(session_kind, &issued);
-                Ok(Some((issued, stage)))
-            }
-            Ok(None) | Err(Failure::Refused { .. }) => {
-                tokio::time::sleep_until(earliest).await;
-                Ok(None)
-            }
-            Err(other) => Err(other),
+        let outcome = match self.run_as(&format!("userservice/{name}"), ExplainedSignIn(request)).await {
+            Ok(outcome) => outcome,
+            Err(Failure::Refused { .. }) => Err(SignInFailure::Undisclosed),
+            Err(other) => return Err(other),
+        };
+        match &outcome {
+            Ok((issued, _)) => self.attach_session(session_kind, issued),
+            Err(_) => tokio::time::sleep_until(earliest).await,
         }
+        Ok(outcome)
     }
 
     /// Sets or clears one of LinOTP's cookies, which its self-service application reads.

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
+use tessera_core::account::AccountRestriction;
 
 use crate::components::{Form, Icon, hidden};
 use crate::layout::{document, logo};
@@ -159,6 +160,8 @@ fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static 
 pub(crate) enum FormError {
     /// The username, password or code is wrong. The page does not reveal which.
     Credentials,
+    /// The password is correct, but the directory rejects it.
+    Restricted(AccountRestriction),
     WrongCode,
     ResyncFailed,
     Passkey,
@@ -174,6 +177,35 @@ pub(crate) enum FormError {
     Other(String),
 }
 
+const fn restriction_text(restriction: AccountRestriction) -> (&'static str, &'static str) {
+    match restriction {
+        AccountRestriction::PasswordMustChange => (
+            "You must change your password first. Change it in Windows, then sign in here with the new one.",
+            "Sie müssen zuerst Ihr Passwort ändern. Ändern Sie es in Windows und melden Sie sich dann hier an.",
+        ),
+        AccountRestriction::PasswordExpired => (
+            "Your password has expired. Change it in Windows, then sign in here with the new one.",
+            "Ihr Passwort ist abgelaufen. Ändern Sie es in Windows und melden Sie sich dann hier an.",
+        ),
+        AccountRestriction::Expired => (
+            "Your account has expired. Contact your helpdesk.",
+            "Ihr Konto ist abgelaufen. Wenden Sie sich an Ihren Helpdesk.",
+        ),
+        AccountRestriction::LogonHours => (
+            "Your account is not allowed to sign in at this time.",
+            "Mit Ihrem Konto ist die Anmeldung zu dieser Zeit nicht erlaubt.",
+        ),
+        AccountRestriction::Workstation => (
+            "Your account can only sign in on certain computers. Contact your helpdesk.",
+            "Ihr Konto ist auf bestimmte Computer beschränkt. Wenden Sie sich an Ihren Helpdesk.",
+        ),
+        AccountRestriction::Disabled | AccountRestriction::Locked => (
+            "Your account is blocked. Contact your helpdesk.",
+            "Ihr Konto ist gesperrt. Wenden Sie sich an Ihren Helpdesk.",
+        ),
+    }
+}
+
 pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Markup {
     let Some(error) = error else { return html! {} };
     let (english, german) = match error {
@@ -181,6 +213,7 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
             "Sign-in failed. Check your details and try again.",
             "Die Anmeldung ist fehlgeschlagen. Prüfen Sie Ihre Eingaben und versuchen Sie es erneut.",
         ),
+        FormError::Restricted(restriction) => restriction_text(*restriction),
         FormError::WrongCode => (
             "Incorrect code. Wait for the next one and try again.",
             "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",

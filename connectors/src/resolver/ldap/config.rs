@@ -16,6 +16,9 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
 /// The attribute that lists a user's groups, in Active Directory and with OpenLDAP's `memberof` overlay.
 pub(super) const MEMBER_OF: &str = "memberOf";
+/// The relative ID of a user's primary group in Active Directory.
+pub(super) const PRIMARY_GROUP_ATTR: &str = "primaryGroupID";
+pub(super) const SID_ATTR: &str = "objectSid";
 /// Attributes that contain passwords or password hashes.
 const SECRET_ATTRS: [&str; 6] =
     ["userPassword", "unicodePwd", "ntPwdHistory", "lmPwdHistory", "sambaNTPassword", "sambaLMPassword"];
@@ -118,6 +121,14 @@ impl LdapConfig {
     pub(super) fn lookup_attributes(&self) -> Vec<String> {
         let mut requested = self.base_attributes();
         requested.extend(self.policy_attributes.iter().cloned());
+        if self.has_account_status {
+            requested.extend(account_status::LOOKUP_ATTRS.map(str::to_owned));
+            if !self.groups.is_empty() {
+                requested.extend([PRIMARY_GROUP_ATTR, SID_ATTR].map(str::to_owned));
+            }
+            requested.sort_unstable();
+            requested.dedup();
+        }
         requested
     }
 
@@ -126,7 +137,7 @@ impl LdapConfig {
         let mut requested: Vec<String> = self.attributes.values().cloned().collect();
         requested.push(self.login_attribute.clone());
         if self.has_account_status {
-            requested.extend([account_status::FLAGS_ATTR, account_status::EXPIRES_ATTR].map(str::to_owned));
+            requested.extend(account_status::LISTING_ATTRS.map(str::to_owned));
         }
         match &self.uid {
             UidType::Dn => {}

@@ -84,6 +84,10 @@ impl Entry {
         self.values(attribute).first().map(|value| value_to_string(attribute, value))
     }
 
+    pub(super) fn first_bytes(&self, attribute: &str) -> Option<&[u8]> {
+        self.values(attribute).first().map(Vec::as_slice)
+    }
+
     /// Returns all values, sorted because servers guarantee no order: RDN values first, then the rest alphabetically.
     pub(super) fn sorted_values(&self, attribute: &str) -> Vec<String> {
         let mut texts: Vec<String> =

@@ -1,6 +1,7 @@
 //! LDAP errors, worded for administrators.
 
 use ldap3::{LdapError, LdapResult};
+use tessera_core::account::AccountRestriction;
 use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 
 use crate::resolver::failure_cause::{io_failure, tls_cause};
@@ -9,6 +10,8 @@ use crate::resolver::failure_cause::{io_failure, tls_cause};
 pub(super) const NO_SUCH_OBJECT: u32 = 32;
 /// `invalidDNSyntax`.
 pub(super) const INVALID_DN: u32 = 34;
+/// `insufficientAccessRights`.
+pub(super) const INSUFFICIENT_ACCESS: u32 = 50;
 
 /// A failed directory operation. The messages are for administrators and never contain a password.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -70,7 +73,10 @@ pub(super) fn reason(result: &LdapResult) -> String {
 /// Describes a rejected bind: the account problem, if known, followed by [`reason`].
 pub(super) fn bind_failure_reason(result: &LdapResult) -> String {
     let reason = reason(result);
-    account_problem(&result.text).map_or_else(|| reason.clone(), |problem| format!("{problem} ({reason})"))
+    match account_problem(&result.text) {
+        Some(problem) => format!("{} ({reason})", problem.reason().sentence()),
+        None => reason,
+    }
 }
 
 /// Describes and classifies a connection error.
@@ -99,16 +105,16 @@ pub(super) fn to_failure(error: &LdapError) -> ResolverFailure {
 
 /// Explains an `invalidCredentials` result from Active Directory, which gives the real reason only as a Windows error
 /// code in the message ([MS-ERREF] 2.2).
-pub(super) fn account_problem(text: &str) -> Option<&'static str> {
+pub(super) fn account_problem(text: &str) -> Option<AccountRestriction> {
     let (_, number) = text.split_once(", data ")?;
     Some(match number.split(',').next()?.trim() {
-        "530" => "the account may not log in at this time",
-        "531" => "the account may not log in from this host",
-        "532" => "the password has expired",
-        "533" => "the account is disabled",
-        "701" => "the account has expired",
-        "773" => "the password must be changed",
-        "775" => "the account is locked",
+        "530" => AccountRestriction::LogonHours,
+        "531" => AccountRestriction::Workstation,
+        "532" => AccountRestriction::PasswordExpired,
+        "533" => AccountRestriction::Disabled,
+        "701" => AccountRestriction::Expired,
+        "773" => AccountRestriction::PasswordMustChange,
+        "775" => AccountRestriction::Locked,
         _ => return None,
     })
 }
@@ -124,7 +130,7 @@ mod tests {
                 "80090308: LdapErr: DSID-0C09042A, comment: AcceptSecurityContext error, data {data}, v4563"
             )
         };
-        assert_eq!(account_problem(&text("532")), Some("the password has expired"));
+        assert_eq!(account_problem(&text("532")), Some(AccountRestriction::PasswordExpired));
         assert_eq!(account_problem(&text("52e")), None, "the password is wrong");
         assert_eq!(account_problem("data"), None);
     }

@@ -39,6 +39,15 @@ impl Filters {
         format!("(&{}{conditions})", self.with_current_time(&self.list))
     }
 
+    /// Returns true if the listing filter explicitly asks for computer accounts.
+    pub(super) fn selects_computers(&self) -> bool {
+        let filter = self.list.to_ascii_lowercase();
+        let is_negated = |prefix: &str| prefix.ends_with("(!") || prefix.ends_with("(!(|");
+        ["(objectclass=computer)", "(objectcategory=computer)"]
+            .into_iter()
+            .any(|condition| filter.split_once(condition).is_some_and(|(prefix, _)| !is_negated(prefix)))
+    }
+
     fn with_current_time(&self, filter: &str) -> String {
         if !filter.contains(NOW_PLACEHOLDER) {
             return filter.to_owned();
@@ -173,6 +182,21 @@ mod tests {
         assert_eq!(conditions("searchTerm", "x*"), "(|(mail=x*)(uid=x*))");
         assert_eq!(conditions("userPassword", "*"), "");
         assert_eq!(conditions("username", ""), "");
+    }
+
+    #[test]
+    fn only_an_explicit_condition_selects_computers() {
+        for (list, expected) in [
+            ("(objectClass=user)", false),
+            ("(objectClass=user)(!(objectClass=computer))", false),
+            ("(|(objectCategory=person)(objectCategory=Computer))", true),
+        ] {
+            assert_eq!(
+                Filters { list: list.to_owned(), ..filters() }.selects_computers(),
+                expected,
+                "{list}"
+            );
+        }
     }
 
     #[test]

@@ -22,7 +22,7 @@ impl LdapResolver {
     /// Returns the first matching entry, or every match if `all` is set.
     ///
     /// A broken connection is replaced once. If a response is slow, a new connection is tried in parallel. A search
-    /// with `all` (for a user's groups) follows another search and gets only the remaining time, so its timeout does
+    /// with `all` follows another search and gets only the remaining time, so its timeout does
     /// not count against the server.
     pub(super) async fn lookup(
         &self,

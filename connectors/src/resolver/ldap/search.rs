@@ -31,6 +31,13 @@ pub(super) struct Query<'a> {
     pub(super) timeout: Duration,
 }
 
+impl Query<'_> {
+    /// Requests only these attributes.
+    pub(super) fn select(self, attributes: &[&str]) -> Self {
+        Self { attributes: attributes.iter().map(ToString::to_string).collect(), ..self }
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct FoundEntries {
     pub(super) entries: Vec<Entry>,
@@ -95,8 +102,8 @@ async fn run(
             others += 1;
         } else {
             match Entry::parse(item.0).ok_or(DirectoryError::InvalidResponse("a malformed entry"))? {
-                // Active Directory also sends referrals as entries with an empty DN.
-                entry if entry.dn.is_empty() => others += 1,
+                // Active Directory also sends referrals as entries with an empty DN, like that of the root DSE.
+                entry if entry.dn.is_empty() && !query.base.is_empty() => others += 1,
                 entry => entries.push(entry),
             }
         }

@@ -18,6 +18,7 @@ use super::config::LdapConfig;
 use super::connect::{BindCredentials, BoundConnection, Connector, Endpoint, UserBindError};
 use super::error::{DirectoryError, account_problem, bind_failure_reason};
 use crate::backoff::Backoff;
+use crate::password::PasswordVerdict;
 use crate::tls::TrustError;
 
 /// Connect timeout across all servers. Leaves time for the search within the node's request timeout.
@@ -42,12 +43,6 @@ pub(super) enum TimeoutSource {
     Connection,
     /// The server timed out on a new connection despite having enough time.
     Server,
-}
-
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum BindOutcome {
-    Accepted,
-    Refused,
 }
 
 /// The password is wrong, or there is no such account (RFC 4511, appendix A).
@@ -274,7 +269,7 @@ impl Servers {
         dn: &str,
         password: &SecretText,
         deadline: Instant,
-    ) -> Result<BindOutcome, DirectoryError> {
+    ) -> Result<PasswordVerdict, DirectoryError> {
         let uris = self.usable_uris()?;
         let limit = self.timeout_per_server(uris.len());
         let mut problems = Vec::new();
@@ -303,11 +298,12 @@ impl Servers {
     }
 
     /// Interprets the result of a user's bind. Wrong passwords are not logged.
-    fn bind_outcome(&self, uri: &str, dn: &str, result: &LdapResult) -> BindOutcome {
+    fn bind_outcome(&self, uri: &str, dn: &str, result: &LdapResult) -> PasswordVerdict {
         if result.rc == 0 {
-            return BindOutcome::Accepted;
+            return PasswordVerdict::Match;
         }
-        if result.rc != INVALID_CREDENTIALS || account_problem(&result.text).is_some() {
+        let restriction = account_problem(&result.text);
+        if result.rc != INVALID_CREDENTIALS || restriction.is_some() {
             tracing::info!(
                 resolver.name = %self.config.name,
                 server = uri,
@@ -316,7 +312,7 @@ impl Servers {
                 "directory rejected a user's bind"
             );
         }
-        BindOutcome::Refused
+        restriction.map_or(PasswordVerdict::Mismatch, PasswordVerdict::Refused)
     }
 
     /// Records that a search on the shared connection was answered.

@@ -3,15 +3,18 @@
 //! Lookups still find these users, so that administrators can manage their tokens and the rules for unknown users do
 //! not apply. The checks run before any token is examined, so a rejected login consumes no OTP and does not count as a
 //! failure.
+//!
+//! Other restrictions, such as a locked account, apply only when the directory checks the password.
 
 use std::borrow::Cow;
 
 use super::user::KnownUser;
 use super::{UserLookup, lookup_from_answer, record_unavailable, resolver_ref, user_by_login};
+use crate::account::AccountRestriction;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::Question;
+use crate::facts::{Answer, Question};
 use crate::resolver_name::is_active_directory;
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
@@ -91,6 +94,22 @@ impl BlockReason {
             cx.note_failure(reason);
         }
     }
+}
+
+/// Returns the restriction that the directory reported when it checked a password for this request.
+pub(crate) fn reported_restriction(cx: &Context<'_>) -> Option<AccountRestriction> {
+    cx.facts.answers.iter().find_map(|(_, answer)| {
+        if let Answer::PasswordRefused(restriction) = answer { Some(*restriction) } else { None }
+    })
+}
+
+/// Returns the reason to record when a login with the user's password has failed.
+pub(crate) fn password_failure(cx: &Context<'_>, user: Option<&KnownUser>) -> FailureReason {
+    // Report a lock even if the password was not checked, or the reason would reveal whether the OTP was correct.
+    let lock = user
+        .and_then(|user| user.entry.account.restriction)
+        .filter(|restriction| *restriction == AccountRestriction::Locked);
+    reported_restriction(cx).or(lock).map_or(FailureReason::WrongPassword, AccountRestriction::reason)
 }
 
 fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::settings::flat_config;
 use super::subscription::{installed_license, license_problem};
 use crate::context::{Context, Request};
-use crate::decide::directory::search_users;
+use crate::decide::directory::user_listing::list_users;
 use crate::decide::reports::token_counts::{
     Counts, TokenCounter, TokenStatus, for_each_token, for_each_token_in_realm, is_in_realm,
 };
@@ -201,7 +201,7 @@ impl Request for CountUsers {
             let Some(realm) = configuration.realms.get(&name) else { continue };
             let mut resolvers = BTreeMap::new();
             for spec in &realm.resolvers {
-                let users = search_users(cx, spec, &[])?.unwrap_or_default();
+                let users = list_users(cx, spec, &[])?.unwrap_or_default();
                 resolvers.insert(name_of(spec).to_owned(), u64::try_from(users.len()).unwrap_or(u64::MAX));
             }
             counts.push((name, resolvers));

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use super::resolver::{GetResolvers, ResolverView};
 use super::userlist::ListedUser;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, search_users, user_by_id};
+use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
+use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::require_user;
 use crate::decision::{Refusal, Stop};
 use crate::facts::SearchTerm;
@@ -52,7 +53,7 @@ impl Request for ResolverUsers {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ListedUser>, Stop> {
         let spec = authorized_spec(cx, &self.resolver)?;
-        let found = search_users(cx, &spec, &self.terms)?;
+        let found = list_users(cx, &spec, &self.terms)?;
         let found = found.ok_or_else(|| unavailable_error(&self.resolver))?;
         cx.audit.success = true;
         Ok(found.into_iter().map(|entry| ListedUser { resolver: spec.clone(), entry }).collect())

@@ -1,17 +1,20 @@
-//! Disabled or expired Active Directory accounts cannot log in.
+//! How the state of an Active Directory account affects logins.
 
 use std::sync::Arc;
 
+use tessera_core::account::AccountRestriction;
 use tessera_core::decide::admins::session::{AdminLogin, AdminStatus, RevalidateAdmin};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
 use tessera_core::decide::login::privacyidea::{Credential, PrivacyideaCheck, TriggerChallenge};
 use tessera_core::decide::login::transaction::TransactionVerdict;
-use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
+use tessera_core::decide::selfservice::sign_in::{
+    Credentials, ExplainedSignIn, SignIn, SignInFailure, SignInFields,
+};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::lifecycle::Remove;
-use tessera_core::facts::Question;
+use tessera_core::facts::{Answer, Question};
 use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
 use tessera_core::resolver_name::{is_active_directory, spec};
 use tessera_core::time::UnixMillis;
@@ -20,7 +23,7 @@ use tessera_core::user::{AccountStatus, ResolverSpec};
 use super::site::{O, Site, p, pin_and_otp, request};
 use crate::tokens::{status_request, transaction_request};
 
-const DISABLED: AccountStatus = AccountStatus { is_disabled: true, expires_at: None };
+const DISABLED: AccountStatus = AccountStatus { is_disabled: true, ..AccountStatus::ENABLED };
 const DISABLED_MESSAGE: &str = "the account is disabled in the directory";
 
 fn definition(kind: ResolverKind, parameter: &str, value: &str) -> ResolverV1 {
@@ -86,7 +89,7 @@ fn active_directory_is_recognized_by_its_attributes() {
 #[test]
 fn blocked_login_is_audited_and_consumes_no_otp() {
     let now = Site::new().state.now;
-    let until = |end| AccountStatus { is_disabled: false, expires_at: Some(end) };
+    let until = |end| AccountStatus { expires_at: Some(end), ..AccountStatus::ENABLED };
     for (account, message, reason) in [
         (DISABLED, DISABLED_MESSAGE, DiagnosisReason::AccountDisabled),
         (until(now), "the account has expired in the directory", DiagnosisReason::AccountExpired),
@@ -223,4 +226,41 @@ fn the_helpdesk_can_still_remove_the_tokens() {
     site.set_accounts(DISABLED);
     let remove = Remove { user: UserParams::login("carl"), ..Remove::default() };
     assert_eq!(site.as_admin("superadmin").state.run(&remove).unwrap().tokens, 1);
+}
+
+#[test]
+fn a_locked_account_matters_only_to_logins_with_the_password() {
+    let mut site = Site::with_directory();
+    site.set_accounts(AccountStatus {
+        restriction: Some(AccountRestriction::Locked),
+        ..AccountStatus::ENABLED
+    });
+    assert_eq!(site.check("carl", &pin_and_otp(0), true).diagnose("carl"), DiagnosisReason::Ready);
+    assert_eq!(site.diagnose("dora"), DiagnosisReason::NoToken);
+    site.policy(p("otppin=1, passthru"));
+    assert_eq!([site.diagnose("carl"), site.diagnose("dora")], [DiagnosisReason::AccountLocked; 2]);
+    for otp in [O[1], "000000"] {
+        site.check("carl", &format!("guess{otp}"), false);
+        assert_eq!(site.reason(), "the account is locked in the directory");
+    }
+}
+
+#[test]
+fn the_portal_explains_only_restrictions_that_imply_the_correct_password() {
+    let mut site = Site::with_directory();
+    let fields =
+        SignInFields { login: "dora".to_owned(), password: "other".into(), ..SignInFields::default() };
+    let sign_in =
+        ExplainedSignIn(SignIn { kind: SessionKind::Portal, credentials: Credentials::Password(fields) });
+    site.set_accounts(AccountStatus::ENABLED);
+    assert_eq!(site.state.run(&sign_in), Ok(Err(SignInFailure::Undisclosed)));
+    let password_check = site.state.questions.pop().unwrap();
+    for (restriction, expected) in [
+        (AccountRestriction::Locked, SignInFailure::Undisclosed),
+        (AccountRestriction::LogonHours, SignInFailure::Restricted(AccountRestriction::LogonHours)),
+    ] {
+        site.state.answers = vec![(password_check.clone(), Answer::PasswordRefused(restriction))];
+        assert_eq!(site.state.run(&sign_in), Ok(Err(expected)));
+        assert_eq!(site.state.last_audit().failure_reason(), Some(restriction.reason()));
+    }
 }

@@ -10,7 +10,7 @@ use tessera_api_ops::audit::last_login;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
 use tessera_core::audit::{HistoryRow, LoginLabels};
-use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis};
+use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis, DiagnosisReason};
 use tessera_node::audit::AuditLogRow;
 
 #[derive(Serialize, JsonSchema)]
@@ -21,8 +21,12 @@ struct WhyResponse {
     /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
     /// `unconnected`, `token_forbidden`, `out_of_scope`, `damaged`, `no_token`,
     /// `user_forbidden`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
-    /// `account_disabled` or `account_expired`.
+    /// `account_disabled`, `account_expired`, `account_locked`, `password_expired` or `password_must_change`.
     reason: &'static str,
+    /// Why Active Directory rejects the user's password, even if logins do not need it: `account_locked`,
+    /// `password_expired` or `password_must_change`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    password_problem: Option<&'static str>,
     user: String,
     realm: Option<String>,
     /// Settings and policy actions that let unknown users, or users without a token, log in.
@@ -70,13 +74,15 @@ pub(crate) const WHY: Doc = Doc::new("Explains why a user cannot log in.", &[val
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
     let request = Diagnose { user: call.user(), client: call.params.owned("client") };
-    let Diagnosis { login, realm, reason, rules, tokens, can_view_audit_log } = call.run(request).await?;
+    let Diagnosis { login, realm, reason, password_problem, rules, tokens, can_view_audit_log } =
+        call.run(request).await?;
     let last_login = match &realm {
         Some(realm) if can_view_audit_log => last_login::find(&call, &login, realm).await?,
         Some(_) | None => None,
     };
     Ok(reply::value(WhyResponse {
         reason: reason.name(),
+        password_problem: password_problem.map(DiagnosisReason::name),
         user: login,
         realm: realm.map(|realm| realm.to_string()),
         rules,

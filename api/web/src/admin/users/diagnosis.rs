@@ -16,7 +16,14 @@ impl UserPage<'_> {
             DiagnosisReason::Ready => {
                 let last_login_failed = matches!(self.last_login, LastLogin::WrongCode | LastLogin::WrongPin);
                 let title = say!(language, "{user_name} can log in", "{user_name} kann sich anmelden");
-                (if last_login_failed { Tone::Warn } else { Tone::Success }, title)
+                (
+                    if last_login_failed || self.password_problem.is_some() {
+                        Tone::Warn
+                    } else {
+                        Tone::Success
+                    },
+                    title,
+                )
             }
             DiagnosisReason::NoToken if !self.bypass_rules.is_empty() => (
                 Tone::Warn,
@@ -50,6 +57,9 @@ impl UserPage<'_> {
             | DiagnosisReason::AmbiguousUser
             | DiagnosisReason::AccountDisabled
             | DiagnosisReason::AccountExpired
+            | DiagnosisReason::AccountLocked
+            | DiagnosisReason::PasswordExpired
+            | DiagnosisReason::PasswordMustChange
             | DiagnosisReason::ResolverUnavailable => (
                 Tone::Error,
                 say!(language, "{user_name} cannot log in", "{user_name} kann sich nicht anmelden"),
@@ -58,15 +68,29 @@ impl UserPage<'_> {
         Note {
             tone,
             title: &title,
-            text: &self.explanation(language),
+            text: &self.banner_text(language),
             buttons: Some(self.suggested_fix(language)),
         }
         .banner()
     }
 
-    fn explanation(&self, language: Language) -> String {
+    fn banner_text(&self, language: Language) -> String {
+        let explanation = self.explanation(self.reason, language);
+        let Some(problem) = self.password_problem.filter(|problem| *problem != self.reason) else {
+            return explanation;
+        };
+        let consequence = language.say(
+            "The portal and other logins with the password fail.",
+            "Das Portal und andere Anmeldungen mit dem Passwort schlagen fehl.",
+        );
+        let warning = format!("{} {consequence}", self.explanation(problem, language));
+        if self.reason == DiagnosisReason::Ready { warning } else { format!("{explanation} {warning}") }
+    }
+
+    #[expect(clippy::too_many_lines, reason = "a table of texts")]
+    fn explanation(&self, reason: DiagnosisReason, language: Language) -> String {
         let multiple_tokens = self.tokens.len() > 1;
-        let (english, german) = match self.reason {
+        let (english, german) = match reason {
             DiagnosisReason::Ready => return self.last_login(language),
             DiagnosisReason::Locked if multiple_tokens => (
                 "No token is usable; one is locked after too many wrong codes.",
@@ -131,6 +155,15 @@ impl UserPage<'_> {
             }
             DiagnosisReason::AccountExpired => {
                 ("The directory account has expired.", "Das Verzeichniskonto ist abgelaufen.")
+            }
+            DiagnosisReason::AccountLocked => {
+                ("The directory account is locked.", "Das Verzeichniskonto ist gesperrt.")
+            }
+            DiagnosisReason::PasswordExpired => {
+                ("The directory password has expired.", "Das Verzeichnispasswort ist abgelaufen.")
+            }
+            DiagnosisReason::PasswordMustChange => {
+                ("The directory password must be changed.", "Das Verzeichnispasswort muss geändert werden.")
             }
         };
         language.say(english, german).to_owned()
@@ -197,6 +230,7 @@ impl UserPage<'_> {
                 }
                 DiagnosisReason::OutOfScope | DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser | DiagnosisReason::ResolverUnavailable => {}
                 DiagnosisReason::AccountDisabled | DiagnosisReason::AccountExpired => {}
+                DiagnosisReason::AccountLocked | DiagnosisReason::PasswordExpired | DiagnosisReason::PasswordMustChange => {}
             }
         }
     }

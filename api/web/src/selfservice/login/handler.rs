@@ -6,7 +6,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::selfservice::session::SignOut;
-use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFailure, SignInFields};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{SessionStage, TokenType};
@@ -42,10 +42,16 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
             FormError::Passkey,
         ),
     };
-    let Some((issued, stage)) =
-        call.sign_in("login", SignIn { kind: SessionKind::Portal, credentials }).await?
-    else {
-        return Ok(form(&call, Some(&error)).await?.outcome(ReplyOutcome::Rejected));
+    let request = SignIn { kind: SessionKind::Portal, credentials };
+    let (issued, stage) = match call.explained_sign_in("login", request).await? {
+        Ok(session) => session,
+        Err(failure) => {
+            let error = match failure {
+                SignInFailure::Undisclosed => error,
+                SignInFailure::Restricted(restriction) => FormError::Restricted(restriction),
+            };
+            return Ok(form(&call, Some(&error)).await?.outcome(ReplyOutcome::Rejected));
+        }
     };
     let reply = if stage == SessionStage::Complete {
         after_sign_in(&mut call).await?

@@ -8,6 +8,7 @@ use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
+use crate::decide::directory::account_status::password_failure;
 use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout_tokens};
 use crate::decide::stored::message_quota::Quota;
@@ -189,7 +190,7 @@ impl TokenChecker<'_> {
         }
         let reason = match (pin_matched, self.pins.mode()) {
             (true, _) => FailureReason::WrongOtp,
-            (false, OtpPinMode::Password) => FailureReason::WrongPassword,
+            (false, OtpPinMode::Password) => password_failure(cx, self.login.auth.user),
             (false, _) => FailureReason::WrongPin,
         };
         let token = audit_tokens(cx, candidates, has_failed);

@@ -71,8 +71,9 @@ fn sample(cx: &mut Context<'_>, resolver: ResolverRef, result: ResolverTest) -> 
     cx.acquire_permit(LongList::Users, None)?;
     Ok(match cx.ask(Question::SearchUsers { resolver, terms: Vec::new() })?.users()? {
         Ok(users) => {
-            let first = users.iter().take(SAMPLE_SIZE).cloned().collect();
-            UserSample { first, users: to_u64(users.len()), problem }
+            let people = users.iter().filter(|user| !user.account.is_system);
+            let first = people.clone().take(SAMPLE_SIZE).cloned().collect();
+            UserSample { first, users: to_u64(people.count()), problem }
         }
         Err(error) => UserSample { first: Vec::new(), users: user_count, problem: error.to_owned() },
     })

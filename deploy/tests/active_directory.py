@@ -1,0 +1,305 @@
+"""Runs the recipe in docs/active-directory.md against a Samba domain controller, then tests logins.
+
+Usage, as root: active_directory.py PROGRAM. Everything runs in private namespaces.
+"""
+
+import hashlib
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import traceback
+import urllib.error
+import urllib.parse
+import urllib.request
+from pathlib import Path
+
+from domain_controller import BASE, HOST, IMPORT_CONTROL, LOCKOUT_THRESHOLD, PASSWORD, TRUST_CONTROL, DomainController, dn_of
+from package import REPOSITORY, run
+from pods import TIMEOUT
+from tools import require
+
+URL = "http://127.0.0.1:7480"
+# The addresses of the recipe's RADIUS client and of one without a realm. Both are on the private loopback interface.
+VPN, ANY_REALM = "192.0.2.10", "127.0.0.1"
+SECRET = "secret-of-the-gateway"
+SIGN_IN_FAILED = "Sign-in failed"
+# 2020-01-01 as a Windows FILETIME.
+LONG_AGO = 132223104000000000
+
+
+class Site:
+    """A Tessera node, and the clients that log in to it."""
+
+    def __init__(self, program, directory):
+        self.directory, self.otps = directory, {}
+        (directory / "tessera").symlink_to(program)
+        (directory / "tessera.password").write_text(PASSWORD)
+        (directory / "vpn.secret").write_text(SECRET)
+        self.env = {"PATH": f"{directory}:{os.environ['PATH']}", "HOME": directory}
+        command = [program, "dev", "--no-demo", "--data-dir", directory / "node", "--admin-password", PASSWORD]
+        settings = {**self.env, "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS": "60000"}
+        self.process = subprocess.Popen(command, env=settings, stdout=subprocess.PIPE, text=True)
+        assert any("is ready." in line for line in self.process.stdout)
+        self.env["TESSERA_URL"] = URL
+        create_key = ["admin", "api-key", "create", "test", "--scope=admin,system,audit,manage,tools"]
+        self.admin_env = {**self.env, "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
+        self.env["TESSERA_API_KEY"] = run("tessera", *create_key, env=self.admin_env).strip()
+
+    def tessera(self, *arguments):
+        return run("tessera", *arguments, f"--timeout={TIMEOUT}", env=self.env, cwd=self.directory)
+
+    def json(self, *arguments):
+        return json.loads(self.tessera(*arguments, "--json"))
+
+    def add_resolver(self, name, *options, base=BASE):
+        account = ["--account=CORP\\tessera", "--secret-file=tessera.password", "--ca-certificate=corp-ca.pem"]
+        servers = f"--server=ldap://{HOST},ldaps://{HOST}"
+        self.tessera("resolver", "add", name, "--type=ad", servers, f"--base={base}", *account, *options)
+
+    def enroll(self, login, *options):
+        seed = hashlib.sha1(login.encode()).hexdigest()
+        self.tessera("token", "init", "--otpkey", seed, "--owner", login, *options)
+        self.otps[login] = run("oathtool", "--window", 80, seed).split()
+
+    def credential(self, login):
+        return PASSWORD + self.otps[login].pop(0)
+
+    def radius(self, name, password, source=VPN):
+        """Returns the reply as `radclient` prints it."""
+        fields = {"User-Name": name, "User-Password": password}
+        request = "".join(f"{field} = {json.dumps(value, ensure_ascii=False)}\n" for field, value in fields.items())
+        request += f"Message-Authenticator = 0x00\nPacket-Src-IP-Address = {source}\n"
+        command = ["radclient", "-x", "-r1", f"-t{TIMEOUT}", "127.0.0.1:7680", "auth", SECRET]
+        done = subprocess.run(command, input=request, capture_output=True, text=True, check=False)
+        assert "Received " in done.stdout, done
+        return done.stdout.partition("Received ")[2]
+
+    def post(self, path, **fields):
+        browser = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
+        request = urllib.request.Request(URL + path, urllib.parse.urlencode(fields).encode(), {"Origin": URL})
+        try:
+            return browser.open(request, timeout=TIMEOUT).read().decode()
+        except urllib.error.HTTPError as error:
+            return error.read().decode()
+
+    def check(self, name, password, **fields):
+        return json.loads(self.post("/validate/check", user=name, **{"pass": password}, **fields))["result"].get("value", False)
+
+    def portal(self, name, password=PASSWORD):
+        return self.post("/selfservice/login", username=name, password=password)
+
+    def why(self, login):
+        # An API key is not shown the last login.
+        return json.loads(run("tessera", "why", login, "--json", f"--timeout={TIMEOUT}", env=self.admin_env))
+
+    def user_page(self, login):
+        return self.post("/manage/login", username="admin", password=PASSWORD, next=f"/manage/users/office/{login}")
+
+
+def follow_recipe(site, dc):
+    dc.add_user("anna", msRADIUSFramedIPAddress=-1062731510)
+    dc.add_group("VPN", "Domain Users")
+    blocks = re.findall(r"```sh\n(.*?)```", (REPOSITORY / "docs/active-directory.md").read_text(), re.DOTALL)
+    output = run("bash", "-ec", "".join(blocks), env=site.env, cwd=site.directory, stdin=subprocess.DEVNULL)
+    assert int(dc.read("tessera", "userAccountControl")) & 0x10000, "the password must not expire"
+    assert "nothing prevents anna in realm office" in output, output
+    otp = run("oathtool", "--totp", "--base32", re.search(r"secret=(\w+)", output)[1]).strip()
+    reply = site.radius("CORP\\anna", PASSWORD + otp)
+    assert "Access-Accept" in reply and "Framed-IP-Address = 192.168.1.10" in reply, reply
+    assert set(re.findall(r'Filter-Id = "(.*)"', reply)) == {"Domain Users", "Users", "VPN"}, reply
+
+
+def only_people_are_listed(site, dc):
+    dc.add("laptop", "computer", sAMAccountName="laptop$", userAccountControl=0x1000)
+    dc.add("web", "msDS-ManagedServiceAccount", sAMAccountName="web$", userAccountControl=0x1000)
+    dc.add("partner", "user", TRUST_CONTROL, sAMAccountName="PARTNER$", userAccountControl=0x820)
+    dc.modify("Guest", sAMAccountName="visitor")
+    listed = {user["username"] for user in site.json("user", "list", "--realm=office")}
+    assert listed == {"anna", "tessera"}, listed
+    assert "2 users" in site.tessera("resolver", "test", "directory")
+    site.enroll("Administrator")
+    assert site.check("CORP\\administrator", site.credential("Administrator"))
+    assert "Administrator" in site.tessera("token", "list")
+
+
+def a_changed_primary_group_counts(site, dc):
+    dc.add_user("temp")
+    dc.add_group("Temps (external)", "temp")
+    dc.modify("temp", primaryGroupID=dc.read("Temps (external)", "objectSid").rpartition("-")[2])
+    dc.modify("Domain Users", member=[])
+    site.enroll("temp")
+    assert "Access-Reject" in site.radius("temp", site.credential("temp"))
+    dc.add_group("Remote", "Temps (external)")
+    dc.modify("VPN", member=[dn_of("Domain Users"), dn_of("Remote")])
+    reply = site.radius("temp", site.credential("temp"))
+    assert set(re.findall(r'Filter-Id = "(.*)"', reply)) == {"Temps (external)", "Remote", "VPN"}, reply
+
+
+def windows_names_work_at_every_entry_point(site, dc):
+    dc.add_user("jörg", userPrincipalName="j.berg@example.com")
+    site.enroll("jörg")
+    site.tessera("radius", "client", "add", "any", "--address", ANY_REALM, "--secret-file=vpn.secret")
+    known = r"JÖRG office\jörg jörg@office corp\jörg ad.example.com\jörg jörg@AD.example.com jörg@CORP J.Berg@example.com"
+    for name in known.split():
+        for source in (VPN, ANY_REALM):
+            assert "Access-Accept" in site.radius(name, site.credential("jörg"), source), (name, source)
+        assert site.check(name, site.credential("jörg")), name
+        assert "Password accepted" in site.portal(name), name
+    unknown = r"OTHER\jörg AD\jörg jörg@example.com j.berg@ad.example.com OTHER\jörg@ad.example.com OTHER\CORP\jörg CORP\j*"
+    credential = site.credential("jörg")
+    for name in [*unknown.split(), "CORP\\VPN"]:
+        assert "Access-Reject" in site.radius(name, credential), name
+        assert not site.check(name, credential), name
+        assert site.json("why", name)["reason"] == "unknown_user", name
+    assert SIGN_IN_FAILED in site.portal("OTHER\\jörg")
+    assert not site.check("CORP\\anna", credential)
+    assert "Access-Challenge" in site.radius("CORP\\jörg", PASSWORD)
+
+
+def windows_names_obey_the_base_and_the_filter(site, dc):
+    base = f"OU=Sales,{BASE}"
+    dc.add(base, "organizationalUnit")
+    dc.add_user("sam", f"CN=sam,{base}", title="staff", userPrincipalName="sam@example.com")
+    dc.add_user("sue", f"CN=sue,{base}", userPrincipalName="sue@example.com")
+    dc.add_user("samuel", userPrincipalName="sam@corp")
+    site.add_resolver("sales", "--set=LDAPFILTER=(&(sAMAccountName=%s)(title=staff))", base=base)
+    site.tessera("realm", "set", "sales", "--resolver=sales")
+    assert site.json("why", "sam@corp")["user"] == "samuel"
+    for name in ("CORP\\sam", "sam@example.com"):
+        assert site.json("why", name, "--realm=sales")["user"] == "sam", name
+    for name in ("CORP\\sue", "sue@example.com", "CORP\\samuel", "sam@corp"):
+        assert site.json("why", name, "--realm=sales")["reason"] == "unknown_user", name
+
+
+def a_windows_name_does_not_hide_a_token_in_another_resolver(site, dc):
+    dc.add_user("mia")
+    (site.directory / "passwd").write_text("mia:x:1:1::/:/bin/sh\n")
+    site.tessera("resolver", "add-passwd", "files", site.directory / "passwd")
+    site.tessera("realm", "set", "mixed", "--resolver=files")
+    site.enroll("mia", "--realm=mixed")
+    site.tessera("realm", "set", "mixed", "--resolver=files", "--resolver=directory")
+    site.tessera("policy", "set", "rollout", "--scope=authentication", "--action=passthru", "--realm=mixed")
+    site.tessera("policy", "set", "everyone", "--scope=authorization", "--action=authorize", "--realm=mixed")
+    assert site.check("CORP\\tessera", PASSWORD, realm="mixed")
+    assert not site.check("CORP\\mia", PASSWORD, realm="mixed")
+
+
+def account_states_are_reported(site, dc):
+    for login, attributes, reason, is_predictable, explanation in [
+        ("leaver", {"userAccountControl": 514}, "account_disabled", True, SIGN_IN_FAILED),
+        ("intern", {"accountExpires": LONG_AGO}, "account_expired", True, "Your account has expired"),
+        ("starter", {"pwdLastSet": 0}, "password_must_change", True, "You must change your password"),
+        ("veteran", {"pwdLastSet": LONG_AGO}, "password_expired", True, "Your password has expired"),
+        ("shift", {"logonHours": bytes(21)}, "outside_logon_hours", False, "at this time"),
+        ("kiosk", {"userWorkstations": "KIOSK1"}, "workstation_not_allowed", False, "certain computers"),
+    ]:
+        dc.add_user(login)
+        site.enroll(login)
+        dc.modify(login, IMPORT_CONTROL, **attributes)
+        assert "Access-Reject" in site.radius(login, site.credential(login)), login
+        why = site.why(login)
+        assert (why["reason"], why["last_login"]["reason"]) == (reason if is_predictable else "ready", reason), why
+        assert explanation in site.portal(login), login
+        assert dc.bad_passwords(login) == 0, login
+        assert SIGN_IN_FAILED in site.portal(login, "wrong"), login
+
+
+def a_lock_is_reported_only_to_the_helpdesk(site, dc):
+    dc.add_user("lou")
+    site.enroll("lou", "--pin=1234")
+    for count in range(1, LOCKOUT_THRESHOLD + 1):
+        assert SIGN_IN_FAILED in site.portal("lou", f"wrong-{count}")
+        assert dc.bad_passwords("lou") == count
+    assert SIGN_IN_FAILED in site.portal("lou")
+    assert not site.check("lou", site.credential("lou"))
+    why = site.why("lou")
+    assert why["reason"] == why["last_login"]["reason"] == "account_locked", why
+    site.tessera("policy", "set", "pin", "--scope=authentication", "--action=otppin=0", "--realm=office", "--owner=lou")
+    assert site.check("lou", "1234" + site.otps["lou"].pop(0))
+    assert "the account is locked" in site.tessera("why", "lou")
+    assert "The directory account is locked. The portal" in site.user_page("lou")
+    dc.modify("lou", lockoutTime=0)
+    assert "Password accepted" in site.portal("lou")
+
+
+def mistyped_otps_do_not_count_as_bad_passwords(site, dc):
+    dc.add_user("tim")
+    site.enroll("tim")
+    for attempt in range(LOCKOUT_THRESHOLD):
+        assert "Access-Reject" in site.radius("tim", f"{PASSWORD}00000{attempt}")
+        assert dc.bad_passwords("tim") == 0
+    assert site.check("tim", site.credential("tim"))
+    site.tessera("token", "init", "--type=email", "--email=tim@example.com", "--owner=tim")
+    for otp in ("000000", "00000", "0000000"):
+        assert not site.check("tim", PASSWORD + otp)
+        assert dc.bad_passwords("tim") == 0, otp
+
+
+def a_wrong_password_counts_once(site, dc):
+    dc.add_user("will")
+    site.enroll("will")
+    site.tessera("token", "init", "--owner=will", "--digits=8")
+    site.add_resolver("second")
+    site.add_resolver("by_dn", "--set=UIDTYPE=DN")
+    site.tessera("realm", "set", "office", "--resolver=directory", "--resolver=second")
+    resolvers = [f"--resolver={name}" for name in ("LinOTP_local_admins", "directory", "second", "by_dn")]
+    site.tessera("realm", "set", "linotp_admins", *resolvers)
+    attempts = [
+        lambda: site.radius("will", "wrong" + site.otps["will"][0]),
+        lambda: site.check("CORP\\will", "wrong"),
+        lambda: site.portal("will", "wrong"),
+        lambda: site.post("/admin/login", username="will", password="wrong"),
+    ]
+    for count, attempt in enumerate(attempts, 1):
+        attempt()
+        assert dc.bad_passwords("will") == count, count
+
+
+CASES = [
+    follow_recipe,
+    only_people_are_listed,
+    a_changed_primary_group_counts,
+    windows_names_work_at_every_entry_point,
+    windows_names_obey_the_base_and_the_filter,
+    a_windows_name_does_not_hide_a_token_in_another_resolver,
+    account_states_are_reported,
+    a_lock_is_reported_only_to_the_helpdesk,
+    mistyped_otps_do_not_count_as_bad_passwords,
+    a_wrong_password_counts_once,
+]
+
+
+def run_cases(program, directory):
+    """Runs all cases in one domain, because provisioning is slow, and returns the number of failures."""
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "address", "add", VPN, "dev", "lo")
+    dc, site, failures = DomainController(directory), Site(program, directory), 0
+    for case in CASES:
+        try:
+            case(site, dc)
+            print(f"passed: {case.__name__}", flush=True)
+        except Exception:
+            failures += 1
+            print(f"FAILED: {case.__name__}\n{traceback.format_exc()}", flush=True)
+    assert PASSWORD not in (directory / "node/node-1/node.log").read_text()
+    return failures
+
+
+def main():
+    program, *inside = (Path(argument).resolve() for argument in sys.argv[1:])
+    if inside:
+        assert os.getpid() == 1, "the extra argument is for internal use"
+        return run_cases(program, *inside)
+    os.environ["PATH"] += ":/usr/sbin"
+    require("ip", "ldbmodify", "oathtool", "openssl", "radclient", "samba", "samba-tool", "unshare")
+    # All servers are killed when PID 1 of the namespace exits.
+    unshare = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, __file__]
+    with tempfile.TemporaryDirectory(prefix="tessera-ad-") as directory:
+        return subprocess.run([*unshare, program, directory], check=False).returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main())
