@@ -34,6 +34,7 @@ pub struct ClientBuilder {
     urls: Vec<String>,
     choice: UrlChoice,
     connect_timeout: Option<Duration>,
+    connect_retry: Duration,
     timeout: Option<Duration>,
     ca_pem: Option<Vec<u8>>,
     insecure: bool,
@@ -75,6 +76,15 @@ impl ClientBuilder {
     #[must_use]
     pub fn connect_timeout(mut self, timeout: Duration) -> Self {
         self.connect_timeout = Some(timeout);
+        self
+    }
+
+    /// Keeps retrying a request for this long while no node accepts a connection. By default, each node is tried once.
+    ///
+    /// This never repeats a request that may have reached a server, and does not apply to health checks.
+    #[must_use]
+    pub fn connect_retry(mut self, period: Duration) -> Self {
+        self.connect_retry = period;
         self
     }
 
@@ -154,12 +164,15 @@ impl ClientBuilder {
             .user_agent(concat!("tessera-client/", env!("CARGO_PKG_VERSION")))
             .build()
             .map_err(|error| ClientError::Setup(error.without_url()))?;
-        Ok(Client::new(Transport::new(http, urls, self.choice, self.session)))
+        Ok(Client::new(Transport::new(http, urls, self.choice, self.connect_retry, self.session)))
     }
 }
 
 /// Validates a base URL and strips any trailing slash.
-fn base_url(position: usize, text: &str) -> Result<String, ClientError> {
+///
+/// # Errors
+/// [`ClientError::InvalidUrl`], with the given `position`.
+pub fn base_url(position: usize, text: &str) -> Result<String, ClientError> {
     let invalid = |reason| ClientError::InvalidUrl { position, reason };
     let url = Url::parse(text.trim()).map_err(|_| invalid("not an absolute URL"))?;
     if !matches!(url.scheme(), "http" | "https") {

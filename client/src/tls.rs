@@ -34,7 +34,10 @@ pub fn tls_config(ca_pem: Option<&[u8]>, insecure: bool) -> Result<ClientConfig,
 }
 
 /// Builds a TLS configuration that verifies the certificate chain but not the host name.
-pub(crate) fn config_without_host_name_check(ca_pem: Option<&[u8]>) -> Result<ClientConfig, ClientError> {
+///
+/// # Errors
+/// Same as [`tls_config`].
+pub fn config_without_host_name_check(ca_pem: Option<&[u8]>) -> Result<ClientConfig, ClientError> {
     let mut config = tls_config(ca_pem, false)?;
     let verifier = NoHostNameVerifier {
         provider: Arc::clone(config.crypto_provider()),

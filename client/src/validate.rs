@@ -56,7 +56,7 @@ impl CheckRequest {
         self
     }
 
-    fn parameters(&self) -> Vec<(&str, &str)> {
+    pub(crate) fn parameters(&self) -> Vec<(&str, &str)> {
         let named = [
             ("user", &self.user),
             ("realm", &self.realm),
@@ -231,20 +231,9 @@ impl Client {
         &self,
         request: &CheckRequest,
     ) -> Result<BTreeMap<String, TransactionStatus>, ClientError> {
-        #[derive(Deserialize, Default)]
-        struct Detail {
-            #[serde(default)]
-            transactions: BTreeMap<String, TransactionStatus>,
-        }
         let path = "/validate/check_status";
         let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
-        let reply = Reply::parse(path, &raw)?;
-        let detail: Detail = reply
-            .detail
-            .clone()
-            .map_or(Ok(Detail::default()), serde_json::from_value)
-            .map_err(|_| reply.invalid("unexpected `detail`"))?;
-        Ok(detail.transactions)
+        parse_transactions(&Reply::parse(path, &raw)?)
     }
 
     async fn check_at(&self, path: &str, request: &CheckRequest) -> Result<Verdict, ClientError> {
@@ -265,7 +254,21 @@ impl Client {
     }
 }
 
-fn parse_verdict(reply: Reply) -> Result<Verdict, ClientError> {
+pub(crate) fn parse_transactions(reply: &Reply) -> Result<BTreeMap<String, TransactionStatus>, ClientError> {
+    #[derive(Deserialize, Default)]
+    struct Detail {
+        #[serde(default)]
+        transactions: BTreeMap<String, TransactionStatus>,
+    }
+    let detail: Detail = reply
+        .detail
+        .clone()
+        .map_or(Ok(Detail::default()), serde_json::from_value)
+        .map_err(|_| reply.invalid("unexpected `detail`"))?;
+    Ok(detail.transactions)
+}
+
+pub(crate) fn parse_verdict(reply: Reply) -> Result<Verdict, ClientError> {
     if !reply.processed {
         return Ok(Verdict::Failed);
     }

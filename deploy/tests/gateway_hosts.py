@@ -10,14 +10,19 @@ import threading
 from gateway_nodes import HOST_USERS
 from gateway_packets import log_in, start_freeradius
 from package import REPOSITORY, run
-from pods import TIMEOUT, wait_for
+from tools import TIMEOUT, wait_for
 
 # The Unix password of every user.
 PASSWORD = "password-of-the-host"
 # The port of a second sshd, which uses the PAM service `strict` and has no emergency rule.
 STRICT = 23
+# The port of a third sshd, which uses the PAM service `keyless` and does not ask for a key.
+KEYLESS = 24
 # The maximum timeout, for logins that must get a result. Outage tests omit it, because they wait for the full timeout.
 LONG_TIMEOUT = "timeout=120"
+UNAVAILABLE = "Authentication service cannot retrieve authentication info"
+REFUSED, ACCEPTED, BROKEN = "Authentication failure", "successfully authenticated", "Error in service module"
+NODE = f"url=https://otp1.example.com:7480 CA_file=/etc/ssl/tessera/ca.pem {LONG_TIMEOUT}"
 # Relays ssh's prompts to the test, one per line, and returns the test's answers.
 ASKPASS = """#!/bin/sh
 printf 'prompt %s' "$1" | tr '\\n' '\\t' >&2; echo >&2
@@ -56,9 +61,12 @@ class SshHost:
             chmod +x /askpass; mkdir -p /run/sshd; ssh-keygen -A; ssh-keygen -q -t ed25519 -N '' -f /key
             /usr/sbin/sshd -o AuthorizedKeysFile=/key.pub -o StrictModes=no -o ListenAddress=127.0.0.1:22
             /usr/sbin/strict -o AuthorizedKeysFile=/key.pub -o StrictModes=no -o ListenAddress=127.0.0.1:{STRICT}
+            ln -s sshd /usr/sbin/keyless
+            /usr/sbin/keyless -o AuthenticationMethods=keyboard-interactive -o DenyUsers=olga \
+                -o ListenAddress=127.0.0.1:{KEYLESS}
         """)
         self.set_long_timeout(True)
-        wait_for("sshd", lambda: self.log().count("Server listening") == 2)
+        wait_for("sshd", lambda: self.log().count("Server listening") == 3)
 
     def run(self, script):
         return run("chroot", self.root, "sh", "-ec", script)
@@ -93,11 +101,15 @@ class SshHost:
         assert ssh.returncode != 124, f"ssh hangs after the prompts {prompts}"
         return ssh.returncode == 0, prompts
 
-    def pam(self, options, user, typed, encoding="utf-8"):
-        """Runs pamtester on the module alone, without an emergency rule, and returns its result message."""
-        service = f"test-{next(self.services)}"
-        (self.root / "etc/pam.d" / service).write_text(f"auth requisite pam_tessera.so {options}\n")
-        command = ["chroot", self.root, "pamtester", service, user, "authenticate"]
+    def service(self, options, before="", name=None):
+        """Writes a PAM service that has the module without an emergency rule, and returns its name."""
+        name = name or f"test-{next(self.services)}"
+        (self.root / "etc/pam.d" / name).write_text(f"{before}auth requisite pam_tessera.so {options}\n")
+        return name
+
+    def pam(self, options, user, typed, encoding="utf-8", before="", operation="authenticate"):
+        """Runs pamtester on a new service, and returns its result message."""
+        command = ["chroot", self.root, "pamtester", self.service(options, before), user, operation]
         done = subprocess.run(command, input=f"{typed}\n", capture_output=True, encoding=encoding, timeout=TIMEOUT, check=False)
         return re.search("pamtester: (.*)", done.stdout + done.stderr)[1]
 

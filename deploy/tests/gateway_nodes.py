@@ -17,13 +17,13 @@ from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from package import run
-from pods import TIMEOUT, wait_for
+from tools import TIMEOUT, wait_for
 
 # Contains characters that need escaping.
 PIN = "ä &+=%41"
-HOST_USERS = ["alice", "bob", "boss", "carla", "dora"]
-USERS = [*HOST_USERS, "eva", "finn", "gina", "hugo", "ida", "jan", "kim", "lea", "max", "nina"]
-WITHOUT_TOKEN = {"carla", "jan", "kim", "lea", "nina"}
+HOST_USERS = ["alice", "bob", "boss", "carla", "dora", "olga", "paul"]
+USERS = [*HOST_USERS, "eva", "finn", "ghost", "gina", "hugo", "ida", "jan", "kim", "lea", "max", "nina"]
+WITHOUT_TOKEN = {"carla", "jan", "kim", "lea", "nina", "paul"}
 NAMES = {f"otp{number}.example.com": f"127.0.1.{number}" for number in (1, 2, 3)}
 URLS = [f"https://{name}:7480" for name in NAMES]
 RADIUS = [(address, port) for port, address in enumerate(NAMES.values(), 1821)]

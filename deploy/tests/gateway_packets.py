@@ -11,7 +11,7 @@ import struct
 import subprocess
 
 from gateway_nodes import RADIUS
-from pods import TIMEOUT, wait_for
+from tools import TIMEOUT, wait_for
 
 ACCEPT, REJECT, CHALLENGE = 2, 3, 11
 REPLY_MESSAGE, STATE, CALLING_STATION_ID, PROXY_STATE = 18, 24, 31, 33

@@ -5,7 +5,7 @@ Everything runs in a private network namespace on a disposable overlay of this s
 Debian package and configured with the snippets in `docs/ssh.md`.
 
 Requires the dependencies of `package.py`, OpenSSH, OpenVPN, pamtester, oathtool, eapol_test, FreeRADIUS with the `rest`
-module, and Python's `cryptography`.
+module, libpam-radius-auth, and Python's `cryptography`.
 """
 
 import os
@@ -15,18 +15,14 @@ import sys
 import tempfile
 from pathlib import Path
 
-from gateway_hosts import LONG_TIMEOUT, PASSWORD, STRICT, Radius, SshHost
+from gateway_hosts import ACCEPTED, BROKEN, LONG_TIMEOUT, NODE, PASSWORD, REFUSED, STRICT, UNAVAILABLE, Radius, SshHost
 from gateway_nodes import PIN, Nodes, Phone, run_concurrently
 from gateway_packets import ACCEPT
+from gateway_pam import PAM_TESTS
 from gateway_plugins import linotpadm, privacyidea
 from gateway_radius import RadiusTests, openvpn
 from package import REPOSITORY, check_lint, mount_overlay, run
-from pods import TIMEOUT, wait_for
-from tools import require
-
-UNAVAILABLE = "Authentication service cannot retrieve authentication info"
-REFUSED, ACCEPTED, BROKEN = "Authentication failure", "successfully authenticated", "Error in service module"
-NODE = f"url=https://otp1.example.com:7480 CA_file=/etc/ssl/tessera/ca.pem {LONG_TIMEOUT}"
+from tools import TIMEOUT, require, wait_for
 
 
 def codes(nodes, host):
@@ -139,6 +135,9 @@ def scenario(program, directory, package):
     run_concurrently(lambda: codes(nodes, host), lambda: phones(nodes, host), lambda: vpn(nodes, radius))
     options(nodes, host)
     print("codes, challenges, phones and options work", flush=True)
+    for test in PAM_TESTS:
+        test(nodes, host)
+    print("PAM works in unusual hosts and stacks", flush=True)
     run_concurrently(direct.codes, direct.phones, direct.dropped_packets, lambda: openvpn(nodes, host))
     print("RADIUS and OpenVPN work", flush=True)
     privacyidea(nodes)
@@ -160,7 +159,7 @@ def main():
         scenario(program, *inside)
         return
     require("cargo-deb", "eapol_test", "freeradius", "ip", "lintian", "oathtool", "openssl", "openvpn", "pamtester")
-    require("radclient", "ssh", "/usr/sbin/sshd", "unshare")
+    require("cc", "radclient", "ssh", "/usr/sbin/sshd", "unshare")
     run(REPOSITORY / "deploy/debian/build-pam", program.with_name("libpam_tessera.so"), "--fast")
     package = max((REPOSITORY / "target/debian").glob("libpam-tessera_*.deb"), key=lambda path: path.stat().st_mtime)
     # All servers are killed when PID 1 of the namespace exits.

@@ -34,7 +34,7 @@ from pathlib import Path
 
 import chart
 from kubernetes_api import Api
-from tools import require
+from tools import TIMEOUT, require, wait_for
 
 HERE = Path(__file__).resolve().parent
 CHART = HERE.parent / "helm/tessera"
@@ -46,8 +46,6 @@ SERVICE_ADDRESS_6 = "fd99::1"
 API_ADDRESS, API_ADDRESS_6 = "10.99.0.2", "fd99::2"
 # Seconds for which a terminating pod still receives traffic.
 ENDPOINT_DELAY = 1.0
-# In seconds. Only guards against hangs; no test depends on timing.
-TIMEOUT = 180
 LIBC = ctypes.CDLL(None, use_errno=True)
 # These settings only speed up the test.
 SETTINGS = ["http.drainSeconds=7", "scaleDown.job=always", "config.log.format=text", "backup.enabled=true"]
@@ -57,16 +55,6 @@ SETTINGS.append("config.cluster.commit_timeout_ms=60000")
 
 def run(*command, **options):
     return subprocess.run([str(part) for part in command], check=True, **options)
-
-
-def wait_for(what, condition):
-    """Polls `condition` until it returns a truthy value, and returns that value."""
-    deadline = time.monotonic() + TIMEOUT
-    while not (found := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"timed out after {TIMEOUT} s waiting for {what}")
-        time.sleep(0.1)
-    return found
 
 
 class Chart:

@@ -1,41 +1,38 @@
 //! Sends requests to the cluster, and distinguishes an outage from a rejected login.
 
-use std::error::Error;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use tessera_client::{CheckRequest, Client, ClientBuilder, ClientError, Secret, UrlChoice, Verdict};
-use tokio::runtime::{Builder, Runtime};
-use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tessera_client::{CheckRequest, Secret, Verdict, wire};
 use zeroize::Zeroize;
 
-use crate::Failure;
+use crate::event_loop::EventLoop;
+use crate::node::{Node, NodeError, NodeErrorKind, Response};
 use crate::options::Options;
+use crate::{Failure, error_message, host, tls};
 
-/// Timeout for connecting, including the TLS handshake, and for a readiness probe.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
+/// A node that has not responded after this long may be frozen, so the request also goes to the next one.
+const HEDGE_DELAY: Duration = Duration::from_secs(2);
 /// Delay before retrying after all nodes have failed.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 const PUSH_POLL_INTERVAL: Duration = Duration::from_secs(1);
 const PUSH_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum length of the remote host in bytes: the limit for both DNS names and RADIUS's Calling-Station-Id.
 const REMOTE_HOST_BYTES_MAX: usize = 253;
-/// Locations of the system CA bundle on Debian, Red Hat and SUSE.
-const SYSTEM_CA_BUNDLES: [&str; 3] =
-    ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"];
+/// File descriptors that must be free for the event loop, and again for each node's DNS lookup and connection.
+const SPARE_DESCRIPTORS: usize = 4;
 
-/// The connection to the cluster for a single login.
+/// The cluster, as seen by a single login. It holds no descriptor or thread between calls.
 pub(crate) struct Cluster<'a> {
     options: &'a Options,
     user: &'a str,
     /// The host that the user connects from. It is sent explicitly because the cluster sees only this machine's
     /// address.
     calling_station_id: Option<String>,
-    client: Client,
-    /// `None` only after `drop` has taken the runtime to shut it down.
-    runtime: Option<Runtime>,
+    nodes: Vec<Node>,
+    /// The index of the node that responded last.
+    preferred_node: AtomicUsize,
 }
 
 impl<'a> Cluster<'a> {
@@ -44,12 +41,8 @@ impl<'a> Cluster<'a> {
         user: &'a str,
         remote_host: Option<&str>,
     ) -> Result<Self, Failure> {
-        // Create the runtime before reading any file, and treat failure as a rejection: the caller of a
-        // program such as `su` can lower its file descriptor limit to fake an outage.
-        let runtime = Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(|error| Failure::Rejected(error_message(&error)))?;
+        let tls = host::run_isolated(SPARE_DESCRIPTORS, || tls::connector(options))?;
+        let nodes = options.urls.iter().enumerate().map(|(position, url)| Node::new(position, url, &tls));
         let calling_station_id = remote_host.filter(|host| !host.is_empty());
         let calling_station_id = calling_station_id
             .map(|host| host.split_at(host.floor_char_boundary(REMOTE_HOST_BYTES_MAX)).0.to_owned());
@@ -57,8 +50,8 @@ impl<'a> Cluster<'a> {
             options,
             user,
             calling_station_id,
-            client: client(options, &options.urls)?,
-            runtime: Some(runtime),
+            nodes: nodes.collect::<Result<_, _>>()?,
+            preferred_node: AtomicUsize::new(0),
         })
     }
 
@@ -66,69 +59,97 @@ impl<'a> Cluster<'a> {
     /// OTP is consumed only once even if several nodes receive it.
     pub(crate) fn check(&self, pass: &Secret, transaction: Option<&str>) -> Result<Verdict, Failure> {
         let request = self.request(pass, transaction)?;
-        self.run(async {
+        let response = self.run(async |events| {
             let mut last_error = "timed out waiting for a response".to_owned();
             let attempts = async {
                 loop {
-                    match self.client.check(&request.0).await {
-                        Err(error) if is_transient(&error) => last_error = error_message(&error),
+                    match self.post(events, wire::CHECK_PATH, &request).await {
+                        Err(error) if error.kind == NodeErrorKind::Transient => last_error = error.message,
                         result => return result,
                     }
-                    sleep(RETRY_DELAY).await;
+                    events.sleep(RETRY_DELAY).await;
                 }
             };
-            match timeout(self.options.timeout, attempts).await {
-                Ok(Ok(verdict)) => Ok(verdict),
-                Ok(Err(error @ ClientError::Connect { .. })) => {
-                    Err(self.classify_failure(error_message(&error)).await)
+            let result = events.timeout(self.options.timeout, attempts).await;
+            match result {
+                Some(Ok(response)) => Ok(response),
+                Some(Err(error)) if error.kind == NodeErrorKind::Local => {
+                    Err(Failure::Rejected(error.message))
                 }
-                Ok(Err(error)) => Err(Failure::Rejected(error_message(&error))),
-                Err(_) => Err(self.classify_failure(last_error).await),
+                Some(Err(error)) => Err(self.classify_failure(events, error.message).await),
+                None => Err(self.classify_failure(events, last_error).await),
             }
-        })
+        })?;
+        wire::decode_check(response.status, response.body)
+            .map_err(|error| Failure::Rejected(error_message(&error)))
     }
 
     /// Polls until the user approves a push challenge, and returns that challenge's transaction id.
     pub(crate) fn wait_for_push(&self, pin: &Secret, transaction: &str) -> Result<String, Failure> {
         let request = self.request(pin, Some(transaction))?;
-        let poll_loop = async {
-            loop {
-                match self.client.check_status_of(&request.0).await {
-                    Ok(all) => {
-                        if let Some((id, _)) = all.iter().find(|(_, status)| status.accept) {
-                            return Ok(id.clone());
-                        }
-                        if all.values().any(|status| status.reject)
-                            || all.values().all(|status| status.status != "open")
-                        {
-                            return Err(Failure::rejected("the push request was declined or has expired"));
-                        }
-                    }
-                    Err(error) if is_transient(&error) => {}
-                    Err(error) => return Err(Failure::Rejected(error_message(&error))),
-                }
-                sleep(PUSH_POLL_INTERVAL).await;
-            }
-        };
-        self.run(async {
-            timeout(PUSH_TIMEOUT, poll_loop)
+        self.run(async |events| {
+            let approval = events.timeout(PUSH_TIMEOUT, self.poll_push(events, &request)).await;
+            approval.ok_or_else(|| Failure::rejected("timed out waiting for push approval"))?
+        })
+    }
+
+    async fn poll_push(&self, events: &EventLoop, request: &Request) -> Result<String, Failure> {
+        loop {
+            match events
+                .timeout(self.options.timeout, self.post(events, wire::CHECK_STATUS_PATH, request))
                 .await
-                .map_err(|_| Failure::rejected("timed out waiting for push approval"))?
+            {
+                Some(Ok(response)) => {
+                    let all = wire::decode_check_status(response.status, response.body)
+                        .map_err(|error| Failure::Rejected(error_message(&error)))?;
+                    if let Some((id, _)) = all.iter().find(|(_, status)| status.accept) {
+                        return Ok(id.clone());
+                    }
+                    if all.values().any(|status| status.reject)
+                        || all.values().all(|status| status.status != "open")
+                    {
+                        return Err(Failure::rejected("the push request was declined or has expired"));
+                    }
+                }
+                Some(Err(error)) if error.kind != NodeErrorKind::Transient => {
+                    return Err(Failure::Rejected(error.message));
+                }
+                Some(Err(_)) | None => {}
+            }
+            events.sleep(PUSH_POLL_INTERVAL).await;
+        }
+    }
+
+    /// Tries each node once, and returns the first response.
+    async fn post(&self, events: &EventLoop, path: &str, request: &Request) -> Result<Response, NodeError> {
+        let first = self.preferred_node.load(Ordering::Relaxed);
+        let order = self.nodes.iter().enumerate().cycle().skip(first).take(self.nodes.len());
+        let attempts = order.map(|(index, node)| async move {
+            let result = node.post(events, path, &request.0).await;
+            result.inspect(|_| self.preferred_node.store(index, Ordering::Relaxed))
+        });
+        events.first_success(HEDGE_DELAY, attempts).await.map_err(|errors| NodeError {
+            kind: errors.iter().map(|error| error.kind).max().unwrap_or(NodeErrorKind::Local),
+            message: errors.into_iter().map(|error| error.message).collect::<Vec<_>>().join("; "),
         })
     }
 
     /// Classifies a check that produced no result. It is an outage only if no node is ready, because a user
     /// can force a timeout by ignoring a push request that the server is waiting for.
-    async fn classify_failure(&self, last_error: String) -> Failure {
-        let clients = self.options.urls.chunks(1).filter_map(|url| client(self.options, url).ok());
-        let mut probes: JoinSet<_> =
-            clients.map(|node| async move { timeout(CONNECT_TIMEOUT, node.readyz()).await }).collect();
-        while let Some(probe) = probes.join_next().await {
-            if matches!(probe, Ok(Ok(nodes)) if nodes.iter().any(|node| node.healthy)) {
-                return Failure::Rejected(last_error);
+    async fn classify_failure(&self, events: &EventLoop, last_error: String) -> Failure {
+        let probes = self.nodes.iter().map(|node| async move {
+            match node.get(events, "/readyz").await {
+                // A node that this process failed to probe may well be ready.
+                Ok(Response { status: 200, .. }) | Err(NodeError { kind: NodeErrorKind::Local, .. }) => {
+                    Ok(())
+                }
+                _ => Err(()),
             }
+        });
+        match events.timeout(PROBE_TIMEOUT, events.first_success(Duration::ZERO, probes)).await {
+            Some(Ok(())) => Failure::Rejected(last_error),
+            Some(Err(_)) | None => Failure::Unavailable(last_error),
         }
-        Failure::Unavailable(last_error)
     }
 
     fn request(&self, pass: &Secret, transaction: Option<&str>) -> Result<Request, Failure> {
@@ -149,20 +170,14 @@ impl<'a> Cluster<'a> {
         }))
     }
 
-    fn run<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-        self.runtime
-            .as_ref()
-            .ok_or_else(|| Failure::rejected("the runtime has already shut down"))?
-            .block_on(work)
-    }
-}
-
-impl Drop for Cluster<'_> {
-    /// Shuts the runtime down without waiting for pending DNS lookups.
-    fn drop(&mut self) {
-        if let Some(runtime) = self.runtime.take() {
-            runtime.shutdown_background();
-        }
+    fn run<T: Send>(
+        &self,
+        work: impl AsyncFnOnce(&EventLoop) -> Result<T, Failure> + Send,
+    ) -> Result<T, Failure> {
+        host::run_isolated(SPARE_DESCRIPTORS * (self.nodes.len() + 1), || {
+            EventLoop::run(work)
+                .map_err(|error| Failure::Rejected(format!("failed to wait for I/O: {error}")))?
+        })
     }
 }
 
@@ -173,52 +188,6 @@ impl Drop for Request {
     fn drop(&mut self) {
         self.0.pass.zeroize();
     }
-}
-
-/// Returns true if a retry may succeed. Load balancers return 502 or 504 for a node that has just crashed.
-fn is_transient(error: &ClientError) -> bool {
-    error.outcome_is_unknown() || matches!(error, ClientError::Status { code: 502 | 504 })
-}
-
-/// Formats an error together with its root cause.
-fn error_message(error: &dyn Error) -> String {
-    match std::iter::successors(error.source(), |&cause| cause.source()).last() {
-        Some(cause) => format!("{error}: {cause}"),
-        None => error.to_string(),
-    }
-}
-
-fn client(options: &Options, urls: &[String]) -> Result<Client, Failure> {
-    let mut builder = ClientBuilder::default()
-        .urls(urls)
-        .url_choice(UrlChoice::Pinned)
-        .connect_timeout(CONNECT_TIMEOUT)
-        .timeout(options.timeout)
-        .insecure(options.skip_certificate_check)
-        .any_host_name(options.skip_host_name_check);
-    if let Some(pem) = ca_certificates(options)? {
-        builder = builder.ca_certificate_pem(pem);
-    }
-    builder.build().map_err(|error| Failure::Misconfigured(error_message(&error)))
-}
-
-/// Reads the CA certificates named in the options, or else the system bundle. `None` selects the built-in
-/// public roots.
-fn ca_certificates(options: &Options) -> Result<Option<Vec<u8>>, Failure> {
-    if options.ca_file.is_none() && options.ca_dir.is_none() {
-        return Ok(SYSTEM_CA_BUNDLES.iter().find_map(|path| fs::read(path).ok()));
-    }
-    let unreadable = |path: &Path, error| {
-        Failure::Misconfigured(format!("failed to read CA certificates from {}: {error}", path.display()))
-    };
-    let mut files: Vec<PathBuf> = options.ca_file.iter().cloned().collect();
-    if let Some(dir) = &options.ca_dir {
-        let entries = fs::read_dir(dir).map_err(|error| unreadable(dir, error))?;
-        files.extend(entries.flatten().map(|entry| entry.path()).filter(|path| path.is_file()));
-    }
-    let pems: Result<Vec<_>, _> =
-        files.iter().map(|path| fs::read(path).map_err(|error| unreadable(path, error))).collect();
-    Ok(Some(pems?.join(&b'\n')))
 }
 
 #[cfg(test)]

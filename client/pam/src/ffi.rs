@@ -2,20 +2,20 @@
 
 use std::ffi::{CStr, CString, c_char, c_int};
 
-use pam::constants::{PAM_PROMPT_ECHO_OFF, PAM_PROMPT_ECHO_ON, PamFlag, PamResultCode};
+use libc::{LOG_DEBUG, LOG_ERR, LOG_NOTICE};
+use pam::constants::{
+    PAM_DISALLOW_NULL_AUTHTOK, PAM_PROMPT_ECHO_OFF, PAM_PROMPT_ECHO_ON, PamFlag, PamResultCode,
+};
 use pam::conv::Conv;
 use pam::items::{AuthTok, Item, RHost};
 use pam::module::{PamHandle, PamHooks};
 use zeroize::Zeroizing;
 
 use crate::Failure;
-use crate::login::{self, Application, Input};
+use crate::host::{self, CancellationGuard};
+use crate::input::Input;
+use crate::login::{self, Application};
 use crate::options::Options;
-
-/// Syslog priorities.
-const LOG_ERR: c_int = 3;
-const LOG_NOTICE: c_int = 5;
-const LOG_DEBUG: c_int = 7;
 
 #[link(name = "pam")]
 unsafe extern "C" {
@@ -26,9 +26,12 @@ struct Module;
 pam::pam_hooks!(Module);
 
 impl PamHooks for Module {
-    fn sm_authenticate(handle: &mut PamHandle, arguments: Vec<&CStr>, _: PamFlag) -> PamResultCode {
+    fn sm_authenticate(handle: &mut PamHandle, arguments: Vec<&CStr>, flags: PamFlag) -> PamResultCode {
+        let _cancellation = CancellationGuard::new();
         let Ok(user) = handle.get_user(None) else { return PamResultCode::PAM_USER_UNKNOWN };
-        let options = Options::parse(arguments.iter().map(|argument| argument.to_string_lossy()));
+        let disallow_empty = flags & PAM_DISALLOW_NULL_AUTHTOK != 0;
+        let options = Options::parse(arguments.iter().map(|argument| argument.to_string_lossy()))
+            .map(|options| Options { disallow_empty, ..options });
         let debug = options.as_ref().is_ok_and(|options| options.debug);
         let (code, priority, text) = match options.and_then(|options| login::run(handle, &options, &user)) {
             Ok(()) if !debug => return PamResultCode::PAM_SUCCESS,
@@ -41,6 +44,8 @@ impl PamHooks for Module {
         };
         let line =
             CString::new(format!("user {user:?}: {text}").replace(char::is_control, " ")).unwrap_or_default();
+        // The C library keeps its syslog socket open.
+        let _stdio = host::reserve_closed_stdio();
         // SAFETY: libpam passed us this handle, and the format consumes one string, which outlives the call.
         unsafe { pam_syslog(handle, priority, c"%s".as_ptr(), line.as_ptr()) };
         code

@@ -1,4 +1,4 @@
-//! Parses the module's arguments. Supports the options of LinOTP's PAM modules, plus multiple URLs and a timeout.
+//! Parses the module's arguments. Supports the options of LinOTP's PAM modules and the common PAM options.
 
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -23,6 +23,10 @@ pub(crate) struct Options {
     pub(crate) skip_host_name_check: bool,
     pub(crate) prompt: String,
     pub(crate) use_first_pass: bool,
+    pub(crate) try_first_pass: bool,
+    pub(crate) forward_pass: bool,
+    /// The application has passed the flag `PAM_DISALLOW_NULL_AUTHTOK`.
+    pub(crate) disallow_empty: bool,
     /// Possible lengths of the OTP at the end of the first password; 0 means the whole password.
     pub(crate) otp_lengths: Vec<usize>,
     pub(crate) hide_otp_input: bool,
@@ -34,12 +38,7 @@ impl Options {
     /// Rejects unknown options: ignoring a misspelt `realm` or `CA_file` would use the wrong realm or trust
     /// the wrong server.
     pub(crate) fn parse(arguments: impl Iterator<Item = impl AsRef<str>>) -> Result<Self, Failure> {
-        let mut options = Self {
-            prompt: "Your OTP: ".to_owned(),
-            otp_lengths: vec![OTP_LENGTH],
-            timeout: TIMEOUT,
-            ..Self::default()
-        };
+        let mut options = Self { prompt: "Your OTP: ".to_owned(), timeout: TIMEOUT, ..Self::default() };
         for argument in arguments {
             let argument = argument.as_ref();
             let (name, value) =
@@ -50,6 +49,9 @@ impl Options {
         }
         if options.urls.is_empty() {
             return Err(Failure::Misconfigured("missing required option url".to_owned()));
+        }
+        if options.otp_lengths.is_empty() {
+            options.otp_lengths.push(if options.use_first_pass { OTP_LENGTH } else { 0 });
         }
         Ok(options)
     }
@@ -70,6 +72,8 @@ impl Options {
             "nosslhostnameverify" => self.skip_host_name_check = flag()?,
             "prompt" => self.prompt = text()?.replace('_', " "),
             "use_first_pass" => self.use_first_pass = flag()?,
+            "try_first_pass" => self.try_first_pass = flag()?,
+            "forward_pass" => self.forward_pass = flag()?,
             "tokenlength" => {
                 let lengths = list()?.map(|length| length.parse().ok()).collect::<Option<Vec<_>>>();
                 self.otp_lengths =
@@ -81,6 +85,9 @@ impl Options {
                 self.timeout = Duration::from_secs(seconds.ok_or("expected 1 to 120 seconds")?.into());
             }
             "debug" => self.debug = flag()?,
+            // Common in PAM stacks. Ignoring them never lets anyone in, whereas an error triggers emergency rules.
+            "audit" | "authtok_type" | "expose_account" | "likeauth" | "no_warn" | "nodelay" | "nullok"
+            | "nullok_secure" | "quiet" | "use_authtok" | "use_mapped_pass" => {}
             _ => return Err("unknown option; see pam_tessera(8)"),
         }
         Ok(())
@@ -115,6 +122,9 @@ mod tests {
             skip_host_name_check: true,
             prompt: "Your code:".to_owned(),
             use_first_pass: true,
+            try_first_pass: false,
+            forward_pass: false,
+            disallow_empty: false,
             otp_lengths: vec![6, 8],
             hide_otp_input: true,
             timeout: Duration::from_secs(10),
