@@ -18,8 +18,7 @@ from pathlib import Path
 
 from domain_controller import BASE, HOST, IMPORT_CONTROL, LOCKOUT_THRESHOLD, PASSWORD, TRUST_CONTROL, DomainController, dn_of
 from package import REPOSITORY, run
-from pods import TIMEOUT
-from tools import require
+from tools import TIMEOUT, require
 
 URL = "http://127.0.0.1:7480"
 # The addresses of the recipe's RADIUS client and of one without a realm. Both are on the private loopback interface.

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from package import run
-from pods import wait_for
+from tools import wait_for
 
 # The NetBIOS name deliberately differs from the first label of the DNS name.
 NETBIOS_NAME, DNS_NAME, BASE = "CORP", "ad.example.com", "DC=ad,DC=example,DC=com"
