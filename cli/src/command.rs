@@ -25,6 +25,7 @@ mod report;
 mod resolver;
 mod server;
 mod session_file;
+mod setup;
 mod subscription;
 mod suggested_values;
 mod timestamp;
@@ -49,6 +50,8 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Set up this machine as a node: keys, certificates, configuration and service.
+    Setup(Box<setup::Setup>),
     /// Run a cluster node.
     Server(server::Server),
     /// Run a local development cluster with demo users.
@@ -127,6 +130,7 @@ pub(crate) fn parse_args() -> Cli {
 pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
     let Cli { command, connection } = cli;
     match command {
+        Command::Setup(setup) => setup.run(&connection),
         Command::Server(server) => server.run(),
         Command::Dev(dev) => dev.run(),
         Command::Cert(cert) => cert.run(connection.ca),
@@ -206,6 +210,9 @@ mod tests {
 
     /// Every command in docs/cli.md.
     const DOCUMENTED_COMMANDS: &[&str] = &[
+        "tessera setup --host otp1 --radius --alias otp --admin-password-file - --json",
+        "tessera setup join otp1:7480 --token-file token --no-radius",
+        "tessera setup token --replace 2 --lifetime 600 --url https://otp1:7480",
         "tessera server --config node.toml --check-config",
         "tessera dev --nodes 3 --data-dir /tmp/x --http-port 7480 --cluster-port 7580 --admin-password p --no-demo",
         "tessera cluster status --url http://a --url http://b --json",

@@ -295,6 +295,9 @@ POST /cluster/snapshot
 POST /cluster/backup
 POST /cluster/compare                 limit=1000000
 POST /cluster/token
+POST /admins/setup-token
+GET  /cluster/setup
+POST /cluster/setup/redeem            secret=9-x&address=otp9:7580
 POST /cluster/remove                  node=7
 POST /cluster/leave
 POST /cluster/transfer                node=7

@@ -19,6 +19,11 @@ impl Certificates {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).https = expires_at;
     }
 
+    pub(crate) fn set_node_and_ca(&self, renewed: CertificateExpiry) {
+        let mut expiry = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        (expiry.node, expiry.ca) = (renewed.node, renewed.ca);
+    }
+
     /// Returns the whole days until the node's or the CA's certificate expires, or 0 once one has expired.
     pub(crate) fn days_left(&self, now: UnixMillis) -> i64 {
         let CertificateExpiry { ca, node, .. } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);

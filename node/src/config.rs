@@ -5,6 +5,7 @@
 
 mod check_files;
 mod radius;
+mod renewal;
 mod sections;
 mod values;
 
@@ -17,6 +18,7 @@ use tessera_core::secret::SecretText;
 use tracing::level_filters::LevelFilter;
 
 pub use self::radius::RadiusSection;
+pub use self::renewal::Renewal;
 use self::sections::PRIVATE_NETWORKS;
 pub use self::sections::{
     AdminSection, ClusterSection, HttpSection, HttpTls, JoinToken, LimitsSection, LogFormat, LogSection,
@@ -44,10 +46,14 @@ const KEYS: &[(&str, ValueType)] = &[
     ("cluster.join", ValueType::List),
     ("cluster.join_token", ValueType::Text),
     ("cluster.join_token_file", ValueType::Text),
+    ("cluster.voters_file", ValueType::Text),
     ("cluster.key_file", ValueType::Text),
     ("cluster.ca_file", ValueType::Text),
     ("cluster.certificate_file", ValueType::Text),
     ("cluster.private_key_file", ValueType::Text),
+    ("cluster.ca_key_file", ValueType::Text),
+    ("cluster.certificate_aliases", ValueType::List),
+    ("cluster.certificate_lifetime_seconds", ValueType::Number),
     ("cluster.timing", ValueType::Text),
     ("cluster.commit_timeout_ms", ValueType::Number),
     ("cluster.snapshot_transactions", ValueType::Number),
@@ -215,6 +221,13 @@ impl NodeConfig {
         Err(ConfigError::Problems { path: path.to_owned(), problems: reader.problems })
     }
 
+    /// Returns the `host:port` of the HTTP listener itself, whereas `http.url` may point to a proxy.
+    #[must_use]
+    pub fn direct_http_address(&self) -> String {
+        let host = self.cluster.advertise.rsplit_once(':').map_or("localhost", |(host, _)| host);
+        format!("{host}:{}", self.http.listen.port())
+    }
+
     /// Checks the member list against this node's settings. An empty list defaults to just this node.
     fn fill_in_members(&mut self, reader: &mut Reader<'_>) {
         if self.members.is_empty() {
@@ -298,12 +311,14 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
         bootstrap: reader.take("cluster.bootstrap").unwrap_or(false),
         join: read_join(reader),
         join_token: read_join_token(reader),
+        voters_file: reader.take_path("cluster.voters_file"),
         key_file: reader.require_path("cluster.key_file"),
         tls: TlsFiles {
             ca: reader.require_path("cluster.ca_file"),
             certificate: reader.require_path("cluster.certificate_file"),
             private_key: reader.require_path("cluster.private_key_file"),
         },
+        renewal: Renewal::read(reader),
         timing,
         commit_timeout: Duration::from_millis(commit_timeout_ms.unwrap_or(5000)),
         snapshot_transactions: snapshot_transactions.unwrap_or(200_000),
@@ -337,7 +352,8 @@ fn is_uuid(text: &str) -> bool {
 }
 
 /// Returns the dual-stack wildcard address `[::]`, or `0.0.0.0` if IPv6 is unavailable or `bindv6only` is set.
-fn wildcard_address(port: u16) -> SocketAddr {
+#[must_use]
+pub fn wildcard_address(port: u16) -> SocketAddr {
     let has_ipv6 = TcpListener::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok();
     let v6_only =
         std::fs::read_to_string("/proc/sys/net/ipv6/bindv6only").is_ok_and(|text| text.trim() == "1");

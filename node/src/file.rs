@@ -130,12 +130,20 @@ pub fn create_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
 
 /// Atomically replaces a file. The new file has mode 0600.
 pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
-    let mut name = path.as_os_str().to_owned();
-    name.push(".new");
-    let temp_path = PathBuf::from(name);
-    let mut file = create_private(&temp_path).map_err(io_error("write", &temp_path))?;
-    file.write_all(content).and_then(|()| file.sync_all()).map_err(io_error("write", &temp_path))?;
-    std::fs::rename(&temp_path, path).map_err(io_error("write", path))
+    replace_secrets(&[(path, content)])
+}
+
+/// Replaces files that belong together. All are written before the first is renamed, so a full disk changes none.
+pub(crate) fn replace_secrets(files: &[(&Path, &[u8])]) -> Result<(), FileError> {
+    for (path, content) in files {
+        let temp_path = path.with_added_extension("new");
+        let mut file = create_private(&temp_path).map_err(io_error("write", &temp_path))?;
+        file.write_all(content).and_then(|()| file.sync_all()).map_err(io_error("write", &temp_path))?;
+    }
+    for (path, _) in files {
+        std::fs::rename(path.with_added_extension("new"), path).map_err(io_error("write", path))?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -220,7 +220,8 @@ impl ClusterKeys {
     }
 
     /// Serializes the keys in key file format.
-    pub(crate) fn text(&self) -> Zeroizing<String> {
+    #[must_use]
+    pub fn text(&self) -> Zeroizing<String> {
         let mut text = Zeroizing::new(String::with_capacity(4096));
         text.push_str(
             "# Tessera cluster key file: the same on every node. Anyone with this file and a data directory\n",

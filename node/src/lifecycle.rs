@@ -6,8 +6,8 @@ use tessera_raft::supervisor::supervise;
 use crate::config::NodeConfig;
 use crate::node::{Node, StartError};
 use crate::{
-    audit, audit_retention, autopilot, background, data_migration, format_upgrade, join_or_create, key_check,
-    key_rotation, outbox, telemetry,
+    audit, audit_retention, autopilot, background, certificate_renewal, data_migration, format_upgrade,
+    join_or_create, key_check, key_rotation, outbox, peer_ips, peer_monitor, telemetry,
 };
 
 impl Node {
@@ -24,9 +24,12 @@ impl Node {
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);
         self.start_job("members", autopilot::run);
+        self.start_job("peer addresses", peer_ips::persist);
+        self.start_job("peer monitor", peer_monitor::run);
         self.start_job("key check", key_check::watch_keys);
         self.start_job("key file", key_rotation::watch_key_file);
         self.start_job("key rotation", key_rotation::reseal);
+        self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", outbox::deliver);
         self.start_job("record expiry", background::remove_expired);
         self.start_job("disk and clock", background::watch_store);

@@ -146,10 +146,21 @@ pub fn new_node(
     node_id: u64,
     hosts: &[String],
 ) -> Result<IssuedCertificate, IssueError> {
+    new_node_with_lifetime(ca, cluster_id, node_id, hosts, NODE_VALIDITY.unsigned_abs())
+}
+
+pub(crate) fn new_node_with_lifetime(
+    ca: &IssuedCertificate,
+    cluster_id: &str,
+    node_id: u64,
+    hosts: &[String],
+    lifetime: std::time::Duration,
+) -> Result<IssuedCertificate, IssueError> {
+    let validity = Duration::try_from(lifetime).unwrap_or(NODE_VALIDITY);
     let ca_key = ca_key(&ca.private_key_pem).map_err(IssueError::Ca)?;
     let issuer = Issuer::from_ca_cert_pem(&ca.certificate_pem, ca_key).map_err(IssueError::Ca)?;
     let name = node_name(cluster_id, node_id);
-    let mut params = certificate_params(NODE_VALIDITY, format!("Tessera node {node_id}"));
+    let mut params = certificate_params(validity, format!("Tessera node {node_id}"));
     params.use_authority_key_identifier_extension = true;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages =
@@ -197,6 +208,12 @@ fn p256_to_pkcs8(key: &[u8]) -> Vec<u8> {
     };
     let content = Zeroizing::new([VERSION_AND_ALGORITHM.as_slice(), &element(0x04, key)].concat());
     element(0x30, &content)
+}
+
+/// Returns true if `text` is an IP address or a DNS name.
+#[must_use]
+pub fn is_host(text: &str) -> bool {
+    text.parse::<IpAddr>().is_ok() || dns_san(text).is_ok()
 }
 
 fn dns_san(name: &str) -> Result<SanType, IssueError> {
@@ -312,6 +329,16 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
     let hosts = chain.first().map(dns_names).unwrap_or_default();
     let expires_at = chain.first().and_then(expires_at);
     Ok(ServerTls { certificate_pem, private_key_pem, days_left, expires_at, hosts })
+}
+
+/// Loads the CA's certificate and private key, and checks that they match.
+pub fn load_ca(certificate: &Path, private_key: &Path) -> Result<IssuedCertificate, TlsError> {
+    let ca = load_server(certificate, private_key)?;
+    let text = |pem: &[u8]| String::from_utf8_lossy(pem).into_owned();
+    Ok(IssuedCertificate {
+        certificate_pem: text(&ca.certificate_pem),
+        private_key_pem: text(&ca.private_key_pem).into(),
+    })
 }
 
 /// Loads the CAs that are trusted to issue client certificates.

@@ -11,7 +11,7 @@ mod open;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -24,15 +24,19 @@ use tessera_core::txn::{Outcome, Revision, Txn};
 use tokio::runtime::Runtime;
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout, timeout_at};
+use tonic::Status;
 
 use crate::config::StoreConfig;
 use crate::context::NodeContext;
+use crate::error_chain::root_cause;
 use crate::format_level::FIRST_LEVEL;
 use crate::history::HistoryReader;
 use crate::membership::MembershipManager;
 use crate::mutex::locked;
+use crate::proto::NodeStatusReply;
 use crate::raft_metrics::{is_running, server_metrics, wait_until};
 use crate::state_machine::AppliedPosition;
+use crate::transport::tls::PeerTls;
 use crate::type_config::NodeId;
 use crate::{divergence_check, proto};
 
@@ -118,6 +122,12 @@ impl Store {
     #[must_use]
     pub fn is_initialized(&self) -> bool {
         self.inner.log.last_log_id().is_some() || self.inner.published.applied().borrow().log_id.is_some()
+    }
+
+    /// Uses these certificates for new peer connections. Open connections are not affected.
+    pub fn replace_certificate(&self, tls: &NodeTls) -> Result<(), OpenError> {
+        self.inner.peers.tls.store(Arc::new(PeerTls::new(tls).map_err(OpenError::Certificates)?));
+        Ok(())
     }
 
     /// Returns the bound address of the peer listener.
@@ -280,8 +290,8 @@ impl Store {
                 let local_reply = (id == self.inner.node).then(|| self.inner.status_reply());
                 let pending = self.runtime.handle.spawn(async move {
                     match local_reply {
-                        Some(reply) => Some(reply),
-                        None => timeout(STATUS_TIMEOUT, peers.node_status(id, &address)).await.ok()?.ok(),
+                        Some(reply) => Some(Ok(reply)),
+                        None => timeout(STATUS_TIMEOUT, peers.node_status(id, &address)).await.ok(),
                     }
                 });
                 (id, info.clone(), members.voter_ids().any(|voter| voter == id), pending)
@@ -289,7 +299,8 @@ impl Store {
             .collect();
         let mut statuses = Vec::with_capacity(pending.len());
         for (id, member, voter, pending) in pending {
-            statuses.push(node_status(id, member, voter, pending.await.ok().flatten()));
+            let reply = pending.await.ok().flatten().unwrap_or(Err(Status::deadline_exceeded("timed out")));
+            statuses.push(node_status(id, member, voter, reply));
         }
         let head = statuses.iter().map(|node| node.last_log_index).max().unwrap_or_default();
         let leaders = statuses.iter().filter(|node| node.role == Some(Role::Leader));
@@ -302,6 +313,11 @@ impl Store {
             node.lag = if node.reachable { head.saturating_sub(node.applied_index) } else { 0 };
         }
         statuses
+    }
+
+    /// Returns the IP address that each peer last connected from, which is tried if its host name fails.
+    pub fn peer_ips(&self) -> &Mutex<BTreeMap<u64, IpAddr>> {
+        &self.inner.peers.last_ips
     }
 
     /// Sets an opaque string to include in this node's status replies.
@@ -425,9 +441,14 @@ fn role(state: ServerState) -> Role {
     }
 }
 
-fn node_status(id: NodeId, member: Member, voter: bool, reply: Option<proto::NodeStatusReply>) -> NodeStatus {
+fn node_status(
+    id: NodeId,
+    member: Member,
+    voter: bool,
+    reply: Result<NodeStatusReply, Status>,
+) -> NodeStatus {
     use proto::node_status_reply::Role as Wire;
-    let reachable = reply.is_some();
+    let (reachable, error) = (reply.is_ok(), reply.as_ref().err().map(|status| root_cause(status)));
     let reply = reply.unwrap_or_default();
     let checkpoint =
         divergence_check::from_status_reply(&reply).ok().and_then(|checkpoints| checkpoints.last().copied());
@@ -448,6 +469,7 @@ fn node_status(id: NodeId, member: Member, voter: bool, reply: Option<proto::Nod
         lag: 0,
         version: reply.version,
         reachable,
+        error,
         stalled: reply.stalled,
         checkpoint,
         diverged_from: reply.diverged_from,

@@ -7,20 +7,19 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures::{Stream, StreamExt, TryStreamExt as _};
+use futures::{FutureExt as _, Stream, StreamExt, TryStreamExt as _};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::TcpIncoming;
-use tonic::transport::{Certificate, CertificateDer, Identity, Server, ServerTlsConfig};
+use tonic::transport::{CertificateDer, Server};
 use tonic::{Code, Request, Response, Status, Streaming};
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer;
 
 use crate::cluster_time::wall_clock;
-use crate::config::StoreConfig;
 use crate::context::NodeContext;
 use crate::disk::is_fd_exhaustion;
 use crate::history::{ChainedRow, HistoryReader};
@@ -45,6 +44,8 @@ use crate::{election, format_level, proto};
 const MAX_RESET_STREAMS: usize = 4096;
 /// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
+/// High, so that idle connections do not keep peers out.
+const MAX_CONCURRENT_HANDSHAKES: usize = 65_536;
 const ROWS_PER_MESSAGE: usize = 256;
 const CERTIFICATE_CACHE_SIZE: usize = 64;
 
@@ -59,22 +60,15 @@ struct Service {
     snapshot_lock: tokio::sync::Mutex<()>,
 }
 
-/// Builds a server configured for mutual TLS.
-pub(crate) fn server(config: &StoreConfig) -> Result<Server, tonic::transport::Error> {
-    let tls = ServerTlsConfig::new()
-        .identity(Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem))
-        .client_ca_root(Certificate::from_pem(&config.tls.ca_pem));
-    Ok(Server::builder()
-        .tls_config(tls)?
+/// Serves peer requests until the runtime shuts down.
+pub(crate) async fn serve(context: Arc<NodeContext>, listener: TcpListener) {
+    let tls = context.peers.tls.clone();
+    let mut server = Server::builder()
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
         .http2_max_pending_accept_reset_streams(Some(MAX_RESET_STREAMS))
         .http2_keepalive_interval(Some(KEEP_ALIVE))
-        .http2_keepalive_timeout(Some(KEEP_ALIVE)))
-}
-
-/// Serves peer requests until the runtime shuts down.
-pub(crate) async fn serve(mut server: Server, context: Arc<NodeContext>, listener: TcpListener) {
+        .http2_keepalive_timeout(Some(KEEP_ALIVE));
     let service = Arc::new(Service {
         context,
         last_rejections: Mutex::default(),
@@ -93,6 +87,10 @@ pub(crate) async fn serve(mut server: Server, context: Arc<NodeContext>, listene
         }
         accepted
     });
+    let incoming = incoming
+        .map_ok(move |tcp| tls.load_full().accept(tcp).map(Ok::<_, std::io::Error>))
+        .try_buffer_unordered(MAX_CONCURRENT_HANDSHAKES)
+        .try_filter_map(futures::future::ok);
     if let Err(error) = server.add_service(raft).add_service(store).serve_with_incoming(incoming).await {
         tracing::error!(error = %error, "the peer listener failed");
     }
@@ -116,15 +114,15 @@ impl Service {
         let certificates = request.peer_certs().ok_or_else(rejection)?;
         let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(rejection)?;
         let mut senders = locked(&self.senders);
-        if let Some(sender) = senders.get(certificate.as_ref()) {
-            return sender.ok_or_else(rejection);
-        }
-        let sender = node_id_from_certificate(certificate, &self.context.config.cluster_id);
         if senders.len() >= CERTIFICATE_CACHE_SIZE {
             senders.clear();
         }
-        senders.insert(certificate.to_vec(), sender);
-        sender.ok_or_else(rejection)
+        let parse = || node_id_from_certificate(certificate, &self.context.config.cluster_id);
+        let sender = senders.entry(certificate.to_vec()).or_insert_with(parse).ok_or_else(rejection)?;
+        if let Some(source) = request.remote_addr() {
+            locked(&self.context.peers.last_ips).insert(sender, source.ip().to_canonical());
+        }
+        Ok(sender)
     }
 
     fn check_cluster(&self, header: Option<proto::Header>) -> Result<proto::Header, Status> {

@@ -10,6 +10,7 @@ pub(crate) mod join_queue;
 mod pipeline;
 pub(crate) mod protobuf;
 mod raft_network;
+pub(crate) mod tls;
 
 use std::time::Duration;
 
@@ -32,6 +33,7 @@ pub(crate) const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 pub(crate) const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 pub(crate) const SNAPSHOT_CHUNK_BYTES: usize = 256 * 1024;
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// HTTP/2 keep-alive interval and timeout.
 pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(2);
 

@@ -18,14 +18,16 @@ impl Doctor {
         let report = admin.client.doctor().await?;
         match connection.format() {
             Format::Json => output::json(&report)?,
-            Format::Text => {
-                report.findings.iter().for_each(print);
-                output::line(&summary(&report.findings));
-            }
+            Format::Text => print_report(&report.findings),
         }
         admin.finish()?;
         if report.ok { Ok(()) } else { Err(CheckFailed("serious problems found".to_owned()).into()) }
     }
+}
+
+pub(super) fn print_report(findings: &[Finding]) {
+    findings.iter().for_each(print);
+    output::line(&summary(findings));
 }
 
 fn print(finding: &Finding) {

@@ -3,6 +3,8 @@
 //! Replication has its own runtime inside the store. HTTP, resolvers and password hashing share the runtime
 //! created here.
 
+mod certificates;
+
 use std::io::{self, Read as _};
 use std::net::{SocketAddr, UdpSocket};
 use std::path::PathBuf;
@@ -11,15 +13,15 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::Args;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tessera_api::{Api, ApiSettings, Limits, Network, Pem, Radius, ServerState, Tls};
-use tessera_node::tls::ServerTls;
-use tessera_node::{Fatal, Node, NodeConfig, supervise, telemetry, tls};
+use tessera_api::{Api, ApiSettings, Limits, Network, Radius, ServerState, Tls};
+use tessera_node::{Fatal, Node, NodeConfig, certificate_renewal, supervise, telemetry, tls};
 use tokio::net::TcpSocket;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
+use self::certificates::ListenerCertificates;
 use super::connection::{self, Connection};
 use crate::{exit, output};
 
@@ -36,8 +38,6 @@ const SHUTDOWN_GRACE_MIN: Duration = Duration::from_secs(10);
 const REQUEST_TIMEOUT_FACTOR: u32 = 4;
 /// The listen backlog of the TCP sockets.
 const BACKLOG: u32 = 1024;
-/// How often to look for a renewed HTTPS certificate.
-const RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
 const LISTENER_FAILED: &str = "the HTTP or RADIUS listener failed";
 
 #[derive(Args, Debug)]
@@ -73,6 +73,7 @@ impl Server {
         telemetry::start(&config.log)?;
         restrict_umask();
         raise_open_file_limit()?;
+        certificate_renewal::renew_at_startup(&config);
         let mut builder = Builder::new_multi_thread();
         if config.http.threads > 0 {
             builder.worker_threads(config.http.threads);
@@ -171,9 +172,13 @@ impl RadiusPorts {
         Ok(Self { udp: udp.transpose()?, accounting: accounting.transpose()?, tls: tls.transpose()? })
     }
 
-    /// Hands the sockets to the RADIUS server. TLS uses the HTTPS certificate, or the node certificate if
-    /// there is none.
-    fn attach_to(self, radius: &mut Radius, config: &NodeConfig, https: Option<&Tls>) -> anyhow::Result<()> {
+    /// Hands the sockets to the RADIUS server.
+    fn attach_to(
+        self,
+        radius: &mut Radius,
+        config: &NodeConfig,
+        server_tls: Option<&Tls>,
+    ) -> anyhow::Result<()> {
         if let Some(socket) = self.udp {
             let address = radius.listen(socket)?;
             tracing::info!(radius.listen = %address, "listening for RADIUS");
@@ -185,12 +190,8 @@ impl RadiusPorts {
         let Some((port, (address, client_cas))) = self.tls.zip(config.radius.tls.as_ref()) else {
             return Ok(());
         };
-        let files = &config.cluster.tls;
-        let server_tls = match https {
-            Some(https) => https.clone(),
-            None => Tls::new(pem(&tls::load_server(&files.certificate, &files.private_key)?), None)?,
-        };
-        radius.listen_tls(port.listen(BACKLOG)?, &server_tls, tls::load_client_cas(client_cas)?)?;
+        let server_tls = server_tls.context("RADIUS over TLS needs a certificate")?;
+        radius.listen_tls(port.listen(BACKLOG)?, server_tls, tls::load_client_cas(client_cas)?)?;
         tracing::info!(radius.tls_listen = %address, "listening for RADIUS over TLS");
         Ok(())
     }
@@ -198,7 +199,8 @@ impl RadiusPorts {
 
 async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()> {
     let mut signals = Signals::new()?;
-    let https = https(&config)?;
+    let certificates = ListenerCertificates::load(&config)?;
+    let https = certificates.as_ref().and_then(ListenerCertificates::for_https);
     let settings = settings(&config)?;
     let (listen, drain) = (config.http.listen, config.http.drain);
     let shutdown_grace = shutdown_grace(config.cluster.commit_timeout);
@@ -210,13 +212,15 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     let listener = port.listen(BACKLOG).with_context(listen_error)?;
     tracing::info!(node.id = node.config().node.id, http.listen = %listener.local_addr()?, "node started");
     let (router, mut radius) = tessera_api::services(Api { node: node.clone(), settings })?;
-    radius_ports.attach_to(&mut radius, node.config(), https.as_ref())?;
+    radius_ports.attach_to(
+        &mut radius,
+        node.config(),
+        certificates.as_ref().map(ListenerCertificates::for_radius),
+    )?;
     let (phase, phase_rx) = watch::channel(ServerState::Normal);
-    if let Some(https) = https.clone() {
+    if let Some(certificates) = certificates {
         let node = node.clone();
-        tokio::spawn(supervise("certificate for HTTPS", move || {
-            reload_certificates(https.clone(), node.clone())
-        }));
+        tokio::spawn(supervise("certificate reload", move || certificates.clone().watch(node.clone())));
     }
     let mut listeners = JoinSet::new();
     listeners.spawn(radius.serve(shutdown_grace, phase_rx.clone()));
@@ -255,51 +259,6 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
             Ok(())
         }
         StopReason::Failed(error) => Err(error),
-    }
-}
-
-fn https(config: &NodeConfig) -> anyhow::Result<Option<Tls>> {
-    let Some(files) = &config.http.tls else { return Ok(None) };
-    let material = tls::load_server(&files.certificate, &files.private_key)?;
-    if material.days_left < tls::EXPIRY_WARNING_DAYS {
-        tracing::warn!(certificate.days = material.days_left, "the HTTPS certificate expires soon");
-    }
-    // Internal clients trust the cluster CA and connect by the names in the node certificate.
-    let node_cert = tls::load_server(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
-    let hosts = node_cert.hosts.iter().filter(|host| !material.covers(host)).cloned().collect();
-    Ok(Some(Tls::new(pem(&material), Some((hosts, pem(&node_cert))))?))
-}
-
-fn pem(material: &ServerTls) -> Pem<'_> {
-    Pem { certificates: &material.certificate_pem, private_key: &material.private_key_pem }
-}
-
-/// Loads renewed certificates when cert-manager or an ACME client replaces the files.
-async fn reload_certificates(https: Tls, node: Node) {
-    let Some(files) = &node.config().http.tls else { return };
-    let mut current_pem = None;
-    loop {
-        // Loading fails if only one of the two files has been replaced so far. The next check will retry.
-        if let Ok(material) = tls::load_server(&files.certificate, &files.private_key)
-            && current_pem.as_ref() != Some(&material.certificate_pem)
-        {
-            let result = https.renew(pem(&material));
-            if result.is_ok() {
-                node.certificates().set_https(material.expires_at);
-            }
-            match result {
-                Ok(()) if current_pem.is_some() => {
-                    tracing::info!(
-                        certificate.days = material.days_left,
-                        "reloaded the renewed HTTPS certificate"
-                    );
-                }
-                Ok(()) => {}
-                Err(error) => tracing::warn!(%error, "failed to load the renewed HTTPS certificate"),
-            }
-            current_pem = Some(material.certificate_pem);
-        }
-        tokio::time::sleep(RENEWAL_INTERVAL).await;
     }
 }
 

@@ -8,4 +8,5 @@ pub mod key_rotation;
 pub mod node_registry;
 pub mod restore;
 pub mod security_module;
+pub mod setup_token;
 pub mod upgrade;

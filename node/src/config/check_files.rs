@@ -43,10 +43,16 @@ impl NodeConfig {
         if let Err(error) = ClusterKeys::load(&self.cluster.key_file) {
             problems.push(format!("cluster.key_file: {}", error_chain(&error)));
         }
-        if let Err(error) = tls::load(&self.cluster.tls, &self.cluster.id, self.node.id) {
+        // A node with the CA's key replaces its certificate at startup, so that may be missing or expired.
+        let cluster_tls = match &self.cluster.renewal {
+            Some(renewal) => tls::load_ca(&self.cluster.tls.ca, &renewal.ca_key_file).map(drop),
+            None => tls::load(&self.cluster.tls, &self.cluster.id, self.node.id).map(drop),
+        };
+        if let Err(error) = cluster_tls {
             problems.push(format!("[cluster] TLS files: {}", error_chain(&error)));
         }
         if let Some(files) = &self.http.tls
+            && (self.cluster.renewal.is_none() || files.certificate != self.cluster.tls.certificate)
             && let Err(error) = tls::load_server(&files.certificate, &files.private_key)
         {
             problems.push(format!("[http] TLS files: {}", error_chain(&error)));

@@ -7,6 +7,7 @@ use std::time::Duration;
 use tessera_core::secret::SecretText;
 
 use super::check_files;
+use super::renewal::Renewal;
 use crate::tls::TlsFiles;
 
 #[derive(Clone, Debug)]
@@ -38,9 +39,13 @@ pub struct ClusterSection {
     /// Peers to contact on the first start, in addition to `members`.
     pub join: Vec<String>,
     pub join_token: Option<JoinToken>,
+    /// Lists the addresses that should have a voter. It may change while the node runs.
+    pub voters_file: Option<PathBuf>,
     pub key_file: PathBuf,
     /// CA, certificate and private key.
     pub tls: TlsFiles,
+    /// Set if the node issues its own certificate.
+    pub renewal: Option<Renewal>,
     pub timing: TimingProfile,
     /// How long a request waits for the cluster.
     pub commit_timeout: Duration,

@@ -173,14 +173,13 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     let listen_error = |source| OpenError::Listen { address, source };
     let listener = TcpListener::bind(address).await.map_err(listen_error)?;
     let listen_addr = listener.local_addr().map_err(listen_error)?;
-    let server = server::server(&config).map_err(|error| OpenError::Certificates(error.into()))?;
 
     let (log, wal, published) = (disk.log.reader(), disk.log.metrics(), disk.state.published());
     let clock = Arc::new(Clock::new(node));
     let health = Arc::new(Health::new(&config, wal.clone(), published.clone()));
     let peers =
         Peers::new(&config, cluster, disk.identity.clone(), published.clone(), clock.clone(), health.clone());
-    let peers = Arc::new(peers);
+    let peers = Arc::new(peers.map_err(OpenError::Certificates)?);
     let sender = peers.clone();
     disk.log.set_send_ahead(Box::new(move |request| sender.send_ahead(request)));
     let network = Network { peers: peers.clone(), log: log.clone() };
@@ -233,7 +232,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
         forwarder,
     });
     start_tasks(&context);
-    spawn_critical(&context.raft, server::serve(server, context.clone(), listener));
+    spawn_critical(&context.raft, server::serve(context.clone(), listener));
     Ok(context)
 }
 

@@ -1,17 +1,24 @@
 //! Transport client: peer channels and outgoing RPCs.
 
 use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use arc_swap::ArcSwap;
 use futures::TryFutureExt as _;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioIo;
 use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
 use tessera_core::secret::SecretText;
+use tokio::net::TcpStream;
 use tokio::sync::watch;
-use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
+use tonic::transport::{Channel, Endpoint, Uri};
 use tonic::{Code, Status};
+use tower::{BoxError, ServiceExt as _, service_fn};
 
 use super::pipeline::{Pipeline, Pipelines, Requests, SentRequest};
+use super::tls::PeerTls;
 use super::{
     CONNECT_TIMEOUT, CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, member_name, node_name,
     protobuf, required,
@@ -46,8 +53,7 @@ pub(crate) struct Peers {
     published: Arc<PublishedState>,
     /// The last rejection from each peer, used to suppress repeated log messages.
     last_rejections: Mutex<BTreeMap<NodeId, String>>,
-    ca_cert: Certificate,
-    identity: Identity,
+    pub(crate) tls: Arc<ArcSwap<PeerTls>>,
     node_identity: Arc<NodeIdentity>,
     /// The cluster clock. Wall clock readings from peer responses are recorded in it.
     clock: Arc<Clock>,
@@ -59,6 +65,7 @@ pub(crate) struct Peers {
     /// Set after Raft starts, because the transport must be created first.
     backlog: OnceLock<Backlog>,
     pipelines: Pipelines,
+    pub(crate) last_ips: Arc<Mutex<BTreeMap<NodeId, IpAddr>>>,
     channels: Mutex<BTreeMap<NodeId, (String, PeerChannels)>>,
 }
 
@@ -70,8 +77,8 @@ impl Peers {
         published: Arc<PublishedState>,
         clock: Arc<Clock>,
         health: Arc<Health>,
-    ) -> Self {
-        Self {
+    ) -> Result<Self, BoxError> {
+        Ok(Self {
             cluster,
             node_identity,
             clock,
@@ -83,12 +90,12 @@ impl Peers {
             supported_level: config.format_level,
             published,
             last_rejections: Mutex::default(),
-            ca_cert: Certificate::from_pem(&config.tls.ca_pem),
-            identity: Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem),
+            tls: Arc::new(ArcSwap::from_pointee(PeerTls::new(&config.tls)?)),
             backlog: OnceLock::new(),
             pipelines: Pipelines::default(),
+            last_ips: Arc::default(),
             channels: Mutex::default(),
-        }
+        })
     }
 
     /// Gives the transport a view of the proposal queue, so that it knows when more entries will follow.
@@ -206,14 +213,11 @@ impl Peers {
         {
             return Ok(peer.clone());
         }
-        let name = node_name(target, &self.cluster_name);
-        let raft = self.open(name.clone(), address)?;
-        let store = self.open(name, address)?;
         let peer = PeerChannels {
-            raft: RaftClient::new(raft)
+            raft: RaftClient::new(self.open(Some(target), address)?)
                 .max_decoding_message_size(MAX_MESSAGE_BYTES)
                 .max_encoding_message_size(MAX_MESSAGE_BYTES),
-            store: StoreClient::new(store)
+            store: StoreClient::new(self.open(Some(target), address)?)
                 .max_decoding_message_size(MAX_MESSAGE_BYTES)
                 .max_encoding_message_size(MAX_MESSAGE_BYTES),
         };
@@ -221,22 +225,22 @@ impl Peers {
         Ok(peer)
     }
 
-    fn open(&self, name: String, address: &str) -> Result<Channel, Status> {
-        let tls = ClientTlsConfig::new()
-            .ca_certificate(self.ca_cert.clone())
-            .identity(self.identity.clone())
-            .domain_name(name);
-        let endpoint = Endpoint::from_shared(format!("https://{address}"))
-            .and_then(|endpoint| endpoint.tls_config(tls))
+    fn open(&self, target: Option<NodeId>, address: &str) -> Result<Channel, Status> {
+        let (cluster, last_ips, tls) = (&self.cluster_name, self.last_ips.clone(), self.tls.clone());
+        let name = target.map_or_else(|| member_name(cluster), |id| node_name(id, cluster));
+        // The connector adds TLS. With `https`, tonic would add its own.
+        let endpoint = Endpoint::from_shared(format!("http://{address}"))
             .map_err(|error| Status::from_error(error.into()))?
-            .tcp_nodelay(true)
-            .connect_timeout(CONNECT_TIMEOUT)
             .initial_stream_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW)
             .http2_keep_alive_interval(KEEP_ALIVE)
             .keep_alive_timeout(KEEP_ALIVE)
             .keep_alive_while_idle(true);
-        Ok(endpoint.connect_lazy())
+        let last_ip = move || locked(&last_ips).get(&target?).copied();
+        Ok(endpoint.connect_with_connector_lazy(service_fn(move |uri| {
+            let (tcp, tls, name) = (connect(uri, last_ip()), tls.load_full(), name.clone());
+            async move { Ok::<_, BoxError>(TokioIo::new(tls.connect(name, tcp.await?.into_inner()).await?)) }
+        })))
     }
 
     pub(crate) fn raft(&self, target: NodeId, address: &str) -> Result<RaftClient<Channel>, Status> {
@@ -261,7 +265,7 @@ impl Peers {
         token: Option<&SecretText>,
         member: &Member,
     ) -> Result<proto::JoinReply, Status> {
-        let channel = self.open(member_name(&self.cluster_name), address)?;
+        let channel = self.open(None, address)?;
         let request = proto::JoinRequest {
             header: Some(self.header(0)),
             incarnation: self.node_identity.incarnation().to_vec().into(),
@@ -280,6 +284,20 @@ impl Peers {
         let request = proto::NodeStatusRequest { header: Some(self.header(target)) };
         Ok(self.store(target, address)?.node_status(request).await?.into_inner())
     }
+}
+
+/// Falls back to `last_ip` if a host name fails, because DNS may be stale. TLS verifies the peer either way.
+async fn connect(uri: Uri, last_ip: Option<IpAddr>) -> Result<TokioIo<TcpStream>, BoxError> {
+    let mut tcp = HttpConnector::new();
+    tcp.enforce_http(false);
+    tcp.set_nodelay(true);
+    tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
+    let is_name = uri.authority().is_some_and(|address| address.as_str().parse::<SocketAddr>().is_err());
+    let fallback = last_ip.filter(|_| is_name).zip(uri.port_u16()).map(SocketAddr::from);
+    Ok(match (tcp.clone().oneshot(uri).await, fallback) {
+        (Err(error), Some(last)) => tcp.oneshot(format!("https://{last}").parse()?).await.or(Err(error))?,
+        (result, _) => result?,
+    })
 }
 
 /// The RPCs that a candidate sends to other voters.

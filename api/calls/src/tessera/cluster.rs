@@ -7,6 +7,7 @@ pub(crate) mod backup;
 pub(crate) mod join_token;
 pub(crate) mod keys;
 pub(crate) mod remove;
+pub(crate) mod setup;
 pub(crate) mod snapshot;
 pub(crate) mod status;
 pub(crate) mod transfer_leader;

@@ -153,6 +153,8 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("metrics", "Metrics viewed", "Metriken angesehen"),
     // The cluster.
     ("cluster/token", "Node invited", "Knoten eingeladen"),
+    ("admins/setup-token", "Setup token created", "Setup-Token erstellt"),
+    ("cluster/setup/redeem", "Setup token redeemed", "Setup-Token eingelöst"),
     ("cluster/join", "Node joined", "Knoten aufgenommen"),
     ("cluster/remove", "Node removed", "Knoten entfernt"),
     ("cluster/leave", "Node left", "Knoten ausgetreten"),
@@ -160,6 +162,7 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("cluster/snapshot", "Snapshot taken", "Snapshot erstellt"),
     ("cluster/compare", "Nodes compared", "Knoten verglichen"),
     ("cluster/backup", "Backup taken", "Sicherung erstellt"),
+    ("cluster/backup/verified", "Backup verified", "Sicherung geprüft"),
     ("cluster/keys/rotate", "Cluster key rotated", "Cluster-Schlüssel gewechselt"),
     ("cluster/autopilot", "Cluster membership adjusted", "Mitglieder des Clusters angepasst"),
     ("cluster/*", "Cluster viewed", "Cluster angesehen"),

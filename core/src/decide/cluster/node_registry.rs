@@ -98,18 +98,18 @@ pub fn format_id_list(ids: impl IntoIterator<Item = u64>) -> String {
     }
 }
 
-fn load(cx: &mut Context<'_>) -> Option<NodesV1> {
+pub(super) fn load(cx: &mut Context<'_>) -> Option<NodesV1> {
     match cx.view.get(&Key::Nodes) {
         Some(Record::Nodes(nodes)) => Some((*nodes).clone()),
         _ => None,
     }
 }
 
-fn store(cx: &mut Context<'_>, nodes: NodesV1) {
+pub(super) fn store(cx: &mut Context<'_>, nodes: NodesV1) {
     cx.view.put(Key::Nodes, Record::Nodes(Arc::new(nodes)));
 }
 
-fn rejection(text: impl Into<String>) -> Stop {
+pub(super) fn rejection(text: impl Into<String>) -> Stop {
     Refusal::Other(text.into()).into()
 }
 
@@ -117,7 +117,7 @@ fn members(nodes: &NodesV1) -> impl Iterator<Item = u64> {
     nodes.nodes.iter().filter(|(_, entry)| matches!(entry, NodeEntry::Member(_))).map(|(id, _)| *id)
 }
 
-fn token_hash(token: &SecretText) -> [u8; 32] {
+pub(super) fn token_hash(token: &SecretText) -> [u8; 32] {
     Sha256::digest(token.expose().trim().to_ascii_lowercase()).into()
 }
 
@@ -145,6 +145,16 @@ impl Request for InviteNode {
     type Reply = NodeInvitation;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<NodeInvitation, Stop> {
+        self.invite(cx, token_hash)
+    }
+}
+
+impl InviteNode {
+    pub(super) fn invite(
+        &self,
+        cx: &mut Context<'_>,
+        hash: fn(&SecretText) -> [u8; 32],
+    ) -> Result<NodeInvitation, Stop> {
         let lifetime = self.lifetime_seconds.unwrap_or(TOKEN_LIFETIME_SECONDS);
         if lifetime == 0 || lifetime > TOKEN_LIFETIME_SECONDS_MAX {
             let problem = format!("must be between 1 and {TOKEN_LIFETIME_SECONDS_MAX} seconds");
@@ -167,7 +177,7 @@ impl Request for InviteNode {
         let text = BASE32_NOPAD.encode(&cx.random.bytes::<TOKEN_BYTES>()).to_ascii_lowercase();
         let token = SecretText::new(format!("{node}-{text}"));
         let expires_at = now.plus_seconds(lifetime);
-        let invitation = InvitationV1 { token_hash: token_hash(&token), expires_at, replaces: self.replaces };
+        let invitation = InvitationV1 { token_hash: hash(&token), expires_at, replaces: self.replaces };
         nodes.last_id = node;
         nodes.nodes.insert(node, NodeEntry::Invited(invitation));
         store(cx, nodes);
@@ -178,6 +188,14 @@ impl Request for InviteNode {
 }
 
 impl NodesV1 {
+    /// Returns the member that uses `address`, unless it is `node` or the member that `node` replaces.
+    pub(super) fn address_conflict(&self, node: u64, address: &str, replaces: Option<u64>) -> Option<u64> {
+        self.nodes.iter().find_map(|(id, entry)| {
+            let is_taken = matches!(entry, NodeEntry::Member(member) if *member.raft_addr == *address);
+            (is_taken && *id != node && Some(*id) != replaces).then_some(*id)
+        })
+    }
+
     /// Retires the node IDs of expired invitations, and of earlier invitations to replace the same member.
     fn retire_stale_invitations(&mut self, now: UnixMillis, replaces: Option<u64>) {
         for entry in self.nodes.values_mut() {
@@ -235,13 +253,9 @@ impl RegisterNode {
     /// Rejects an address that another member uses, since a node could then replicate to itself. A replacement node may
     /// reuse the address of the member it replaces.
     fn check_address(&self, nodes: &NodesV1, replaces: Option<u64>) -> Result<(), Stop> {
-        let conflicts = |id: &u64, entry: &NodeEntry| {
-            let taken = matches!(entry, NodeEntry::Member(member) if *member.raft_addr == *self.raft_addr);
-            taken && *id != self.node && Some(*id) != replaces
-        };
-        match nodes.nodes.iter().find(|(id, entry)| conflicts(id, entry)) {
+        match nodes.address_conflict(self.node, &self.raft_addr, replaces) {
             None => Ok(()),
-            Some((taken, _)) => Err(rejection(format!(
+            Some(taken) => Err(rejection(format!(
                 "node {taken} already uses the address {}; remove it with `tessera cluster remove {taken}` or \
                  replace it with `tessera cluster replace {taken}`",
                 self.raft_addr
@@ -439,8 +453,7 @@ mod tests {
         assert_rejected(&mut state, &node(4, 9), "cannot be reused");
         assert_eq!(state.run(&InviteNode::default()).unwrap().node, 5);
         assert!(
-            matches!(state.run(&RetireNode { node: 9 }), Err(Refusal::Other(text)) if text.contains("is 1")
-            || text.contains("are 1"))
+            matches!(state.run(&RetireNode { node: 9 }), Err(Refusal::Other(text)) if text.contains("members: 1"))
         );
     }
 

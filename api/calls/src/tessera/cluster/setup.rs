@@ -1,0 +1,123 @@
+//! The endpoints behind `tessera setup token` and `tessera setup join`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, Number, Secret, Text, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::cluster::node_registry::InviteNode;
+use tessera_core::decide::cluster::setup_token::{IssueSetupToken, RedeemSetupToken};
+use tessera_core::decision::Refusal;
+use tessera_node::config::{NodeConfig, Renewal};
+use tessera_node::keys::ClusterKeys;
+use tessera_node::setup_token::SetupToken;
+use tessera_node::tls::{self, IssuedCertificate};
+
+#[derive(Serialize, JsonSchema)]
+struct IssuedSetupToken {
+    /// The new node's ID.
+    node: u64,
+    /// The setup token. It is shown only once.
+    token: String,
+    /// Unix timestamp in seconds.
+    expires: u64,
+    /// This node's HTTPS listener, as `host:port`.
+    address: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SetupInfo<'a> {
+    /// The cluster ID.
+    cluster: &'a str,
+    /// The CA certificate, as PEM.
+    ca: &'a str,
+    radius_port: Option<u16>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SetupKeys<'a> {
+    /// The new node's ID.
+    node: u64,
+    /// The content of the cluster key file.
+    cluster_key: &'a str,
+    /// The CA's private key, as PEM.
+    ca_key: &'a str,
+    /// The members' cluster addresses.
+    peers: Vec<String>,
+    certificate_aliases: &'a [String],
+    certificate_lifetime_seconds: u64,
+}
+
+/// Logs the cause, whose paths are not for anonymous callers.
+fn unreadable_keys(error: impl std::error::Error) -> Refusal {
+    tracing::error!(%error, "failed to read the keys for a new node");
+    Refusal::Other("the node failed to read its keys; see its log".to_owned())
+}
+
+fn load_ca(config: &NodeConfig) -> Result<(IssuedCertificate, &Renewal), Refusal> {
+    let (Some(renewal), Some(_)) = (&config.cluster.renewal, &config.http.tls) else {
+        let problem =
+            "setup tokens need a node with HTTPS and cluster.ca_key_file; use `tessera cluster token`";
+        return Err(Refusal::Other(problem.to_owned()));
+    };
+    Ok((tls::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(unreadable_keys)?, renewal))
+}
+
+pub(crate) const TOKEN: Doc = Doc::new(
+    "Issues a setup token, whose holder can obtain the cluster's keys.",
+    &[value::<IssuedSetupToken>()],
+)
+.takes(&[&[
+    optional("replaces", Number, "the member that the new node replaces"),
+    optional("lifetime", Number, "token lifetime in seconds"),
+]]);
+
+pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
+    let config = call.shared.node.config();
+    let (replaces, lifetime_seconds) = (call.params.number("replaces")?, call.params.number("lifetime")?);
+    let (ca, _) = load_ca(config)?;
+    let invitation = call.run(IssueSetupToken(InviteNode { replaces, lifetime_seconds })).await?;
+    Ok(reply::value(IssuedSetupToken {
+        node: invitation.node,
+        token: SetupToken::new(invitation.token, &ca.certificate_pem).expose(),
+        expires: invitation.expires_at.seconds(),
+        address: config.direct_http_address(),
+    }))
+}
+
+pub(crate) const INFO: Doc =
+    Doc::new("Returns the CA certificate that setup tokens pin.", &[value::<SetupInfo<'static>>()]);
+
+pub(crate) async fn info(call: Call) -> Result<Reply, Failure> {
+    let config = call.shared.node.config();
+    let (ca, _) = load_ca(config)?;
+    let radius_port = config.radius.listen.map(|address| address.port());
+    Ok(reply::value(SetupInfo { cluster: &config.cluster.id, ca: &ca.certificate_pem, radius_port }))
+}
+
+pub(crate) const REDEEM: Doc =
+    Doc::new("Exchanges a setup token for the cluster's keys, once.", &[value::<SetupKeys<'static>>()])
+        .takes(&[&[
+            required("secret", Secret, "the part of the setup token before the dot"),
+            required("address", Text, "the new node's cluster address"),
+        ]]);
+
+pub(crate) async fn redeem(mut call: Call) -> Result<Reply, Failure> {
+    let token = call.params.take_secret("secret").ok_or(Refusal::MissingParameter("secret"))?;
+    let raft_addr = call.params.required("address")?.to_owned();
+    let config = call.shared.node.config();
+    // Read the files first, so that an unreadable one does not use up the token.
+    let (ca, renewal) = load_ca(config)?;
+    let cluster_key = ClusterKeys::load(&config.cluster.key_file).map_err(unreadable_keys)?.text();
+    let node = call.run(RedeemSetupToken { token, raft_addr }).await?;
+    let members = call.shared.node.store().status().members;
+    Ok(reply::value(SetupKeys {
+        node,
+        cluster_key: &cluster_key,
+        ca_key: &ca.private_key_pem,
+        peers: members.into_values().map(|member| member.raft_addr).collect(),
+        certificate_aliases: &renewal.aliases,
+        certificate_lifetime_seconds: renewal.lifetime.as_secs(),
+    }))
+}

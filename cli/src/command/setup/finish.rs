@@ -1,0 +1,171 @@
+//! The last steps on every machine: start the service, say what to do next, and run the doctor.
+
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use serde_json::json;
+use tessera_client::DoctorReport;
+use tessera_core::secret::SecretText;
+use tessera_node::{NodeConfig, start_request};
+
+use super::machine::MachineOptions;
+use super::pinned_client::PinnedClient;
+use super::token::{Invitation, WARNING};
+use crate::command::connection::Connection;
+use crate::command::session_file::{self, SavedSession};
+use crate::command::{doctor, prompt};
+use crate::exit;
+use crate::output::{self, Format};
+
+pub(super) const ADMIN: &str = "admin";
+const READY_TIMEOUT: Duration = Duration::from_secs(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// A node whose files are complete.
+pub(super) struct NewNode {
+    pub(super) config_file: PathBuf,
+    pub(super) config: NodeConfig,
+    pub(super) invitations: Vec<Invitation>,
+    /// The administrator's password, on the first machine.
+    pub(super) password: Option<SecretText>,
+}
+
+impl NewNode {
+    pub(super) async fn finish(
+        &self,
+        options: &MachineOptions,
+        connection: &Connection,
+    ) -> anyhow::Result<()> {
+        let (id, url) = (self.config.node.id, &self.config.http.url);
+        let has_service = options.dir.is_none() && Path::new("/run/systemd/system").exists();
+        let should_start = has_service && !options.no_start;
+        let status = if should_start {
+            self.start().await.context("the node is set up but not ready (see `journalctl -u tessera`)")?;
+            format!("Node {id} is ready at {url}")
+        } else if has_service {
+            format!("Node {id} is set up. Start it now:\n  sudo systemctl enable --now tessera")
+        } else {
+            let prefix = if options.dir.is_none() { "sudo -u tessera " } else { "" };
+            format!(
+                "Node {id} is set up. Start it now:\n  {prefix}tessera server --config {}",
+                self.config_file.display()
+            )
+        };
+        if connection.format() == Format::Text {
+            format!("{status}\n\n{}\n", self.next_steps()).lines().for_each(output::line);
+        }
+        let report = if should_start { self.doctor(connection).await } else { Ok(None) };
+        let report = report.unwrap_or_else(|error| {
+            output::note(&format!("failed to run the doctor: {}", exit::explain(&error)));
+            None
+        });
+        if connection.format() == Format::Json {
+            return output::json(&json!({
+                "node": id, "url": url, "config": self.config_file.to_string_lossy(), "ready": should_start,
+                "tokens": self.invitations, "doctor": report,
+            }));
+        }
+        match report {
+            Some(report) => {
+                output::line("Findings of `tessera doctor`:");
+                doctor::print_report(&report.findings);
+            }
+            None => output::line("Once all nodes have joined, log in and run `tessera doctor`."),
+        }
+        Ok(())
+    }
+
+    async fn start(&self) -> anyhow::Result<()> {
+        let status = Command::new("systemctl").args(["enable", "--now", "tessera"]).status();
+        anyhow::ensure!(status.context("failed to run systemctl")?.success(), "systemctl failed");
+        let NodeConfig { node, cluster, http, .. } = &self.config;
+        let address = (Ipv4Addr::LOCALHOST, http.listen.port()).into();
+        let client = PinnedClient::new(address, &cluster.id, &prompt::read_text(&cluster.tls.ca)?)?;
+        output::note(&format!("waiting for node {} at {} to become ready", node.id, cluster.advertise));
+        let deadline = Instant::now() + READY_TIMEOUT;
+        while let Err(error) = client.check_ready().await {
+            if let Some(reason) = start_request::refusal(&node.data_dir) {
+                anyhow::bail!("the cluster rejected the node: {reason}");
+            }
+            anyhow::ensure!(
+                Instant::now() < deadline,
+                "{error}; check that all nodes can reach each other's cluster port, including {}",
+                cluster.advertise
+            );
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    fn has_generated_https(&self) -> bool {
+        self.config
+            .http
+            .tls
+            .as_ref()
+            .is_some_and(|https| https.certificate == self.config.cluster.tls.certificate)
+    }
+
+    fn next_steps(&self) -> String {
+        let NodeConfig { cluster, http, radius, .. } = &self.config;
+        let ca = cluster.tls.ca.display();
+        let mut lines = vec![
+            "Open these ports:".to_owned(),
+            format!("  TCP {} to the other nodes only", cluster.listen.port()),
+            format!("  TCP {} to clients and joining machines", http.listen.port()),
+        ];
+        lines.extend(radius.listen.map(|address| format!("  UDP {} to RADIUS clients", address.port())));
+        if self.has_generated_https() {
+            lines.push(format!("HTTPS clients need the CA certificate {ca}"));
+        }
+        lines.push("\nBack up these files once, and store them apart from your data backups:".to_owned());
+        lines.push(format!("  {} (without it, all tokens and backups are lost)", cluster.key_file.display()));
+        lines.extend(
+            cluster.renewal.iter().map(|renewal| format!("  {ca} and {}", renewal.ca_key_file.display())),
+        );
+        lines.push("Then schedule daily data backups:\n  sudo tessera backup enable".to_owned());
+        if !self.invitations.is_empty() {
+            lines.push("\nWithin an hour, run one of these commands on each further machine:".to_owned());
+            lines.extend(self.invitations.iter().map(|invitation| format!("  {}", invitation.command())));
+            lines.push(WARNING.to_owned());
+        }
+        lines.join("\n") + "\n"
+    }
+
+    /// Runs the doctor, and saves the session of a login. Returns `None` if there are no credentials.
+    async fn doctor(&self, options: &Connection) -> anyhow::Result<Option<DoctorReport>> {
+        let mut connection = Connection { url: vec![self.config.http.url.clone()], ..options.clone() };
+        if self.has_generated_https() {
+            connection.ca = Some(self.config.cluster.tls.ca.clone());
+        }
+        let password = match &self.password {
+            Some(password) => {
+                (connection.user, connection.api_key) = (None, None);
+                Some(password.expose().into())
+            }
+            None => connection.password()?,
+        };
+        let client = connection.anonymous()?;
+        if connection.api_key.is_none() {
+            let user = connection.user.as_deref().unwrap_or(ADMIN);
+            let password = match password {
+                None if prompt::is_interactive() => Some(prompt::prompt_secret(&format!(
+                    "Password for {user}, to run the doctor (Enter skips it)"
+                ))?),
+                password => password,
+            };
+            let Some(password) = password.filter(|password| !password.is_empty()) else { return Ok(None) };
+            let session = client.login(user, password.expose()).await?;
+            if let Some(path) = session_file::path() {
+                let ca = connection.trusted_ca()?;
+                session_file::add(
+                    &path,
+                    SavedSession { urls: connection.url, nodes: Vec::new(), ca, session },
+                )?;
+            }
+        }
+        Ok(Some(client.doctor().await?))
+    }
+}

@@ -1,0 +1,209 @@
+//! Writes a node's files, and removes them again unless the setup succeeds.
+
+use std::fs::{self, Permissions};
+use std::io;
+use std::os::unix::fs::{PermissionsExt as _, lchown};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::Context as _;
+use serde_json::json;
+use tessera_node::config::wildcard_address;
+use tessera_node::tls::IssuedCertificate;
+use tessera_node::{NodeConfig, certificate_renewal, file};
+
+use super::machine::{CLUSTER_PORT, HTTP_PORT, Machine, MachineOptions};
+
+const CONFIG_FILE: &str = "node.toml";
+const SERVICE_USER: &str = "tessera";
+
+/// What a new node needs to know about its cluster.
+pub(super) struct ClusterSettings<'a> {
+    pub(super) id: &'a str,
+    pub(super) node: u64,
+    pub(super) key: &'a str,
+    pub(super) ca: &'a IssuedCertificate,
+    pub(super) aliases: &'a [String],
+    pub(super) certificate_lifetime: u64,
+}
+
+pub(super) struct Installation {
+    config_dir: PathBuf,
+    data_dir: PathBuf,
+    /// The service's user and group IDs, unless the node runs as the current user.
+    owner: Option<(u32, u32)>,
+    /// The files and directories to remove on failure, oldest first.
+    created: Vec<PathBuf>,
+    /// Whether the content of the data directory is this command's own and must be removed on failure.
+    has_unfinished_data: bool,
+}
+
+impl Installation {
+    /// Checks that the machine has no node yet, without changing anything.
+    pub(super) fn new(options: &MachineOptions) -> anyhow::Result<Self> {
+        let (config_dir, data_dir, owner) = match options.dir.as_ref().map(std::path::absolute).transpose()? {
+            Some(dir) => (dir.clone(), dir.join("data"), None),
+            None => {
+                anyhow::ensure!(
+                    rustix::process::geteuid().is_root(),
+                    "run this command as root, or pass --dir"
+                );
+                (
+                    "/etc/tessera".into(),
+                    "/var/lib/tessera".into(),
+                    Some((service_id("-u")?, service_id("-g")?)),
+                )
+            }
+        };
+        let files = [CONFIG_FILE, "cluster.key", "ca.pem", "ca-key.pem"].map(|name| config_dir.join(name));
+        ensure_absent(files.into_iter().chain(entries(&data_dir)))?;
+        Ok(Self { config_dir, data_dir, owner, created: Vec::new(), has_unfinished_data: false })
+    }
+
+    /// Writes what does not depend on the cluster, so that most failures happen before a token is used up.
+    pub(super) fn prepare(&mut self, machine: &Machine) -> anyhow::Result<()> {
+        for dir in [self.config_dir.clone(), self.data_dir.clone()] {
+            let missing: Vec<&Path> = dir.ancestors().take_while(|dir| !dir.exists()).collect();
+            for dir in missing.into_iter().rev() {
+                file::create_private_dir(dir).with_context(|| format!("cannot create {}", dir.display()))?;
+                self.created.push(dir.to_owned());
+            }
+        }
+        // Only one of several concurrent commands can create this file.
+        self.write(CONFIG_FILE, b"")?;
+        ensure_absent(entries(&self.data_dir))?;
+        self.has_unfinished_data = true;
+        if let Some(https) = &machine.https {
+            self.write("https.pem", &https.certificate_pem)?;
+            self.write("https-key.pem", &https.private_key_pem)?;
+        }
+        Ok(())
+    }
+
+    /// Writes the keys, the configuration and the node certificate.
+    pub(super) fn configure(
+        &mut self,
+        machine: &Machine,
+        cluster: &ClusterSettings<'_>,
+    ) -> anyhow::Result<NodeConfig> {
+        self.write("cluster.key", cluster.key.as_bytes())?;
+        self.write("ca.pem", cluster.ca.certificate_pem.as_bytes())?;
+        self.write("ca-key.pem", cluster.ca.private_key_pem.as_bytes())?;
+        let path = self.config_dir.join(CONFIG_FILE);
+        let data_dir = self.data_dir.strip_prefix(&self.config_dir).unwrap_or(&self.data_dir);
+        file::replace_secret(&path, config_text(machine, cluster, data_dir).as_bytes())?;
+        let config = NodeConfig::load(&path, [])?;
+        certificate_renewal::renew(&config)?;
+        Ok(config)
+    }
+
+    fn write(&mut self, name: &str, content: &[u8]) -> anyhow::Result<()> {
+        let path = self.config_dir.join(name);
+        let result = file::create_secret(&path, content);
+        if !result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::AlreadyExists) {
+            self.created.push(path);
+        }
+        Ok(result?)
+    }
+
+    /// Hands the files to the service and keeps them. Returns the path of the configuration file.
+    pub(super) fn commit(mut self) -> anyhow::Result<PathBuf> {
+        let config_file = self.config_dir.join(CONFIG_FILE);
+        if let Some((user, group)) = self.owner {
+            for path in self.created.iter().chain([&self.data_dir]) {
+                change_owner(path, user, group)
+                    .with_context(|| format!("cannot change the owner of {}", path.display()))?;
+            }
+            // The service must not be able to change its own configuration.
+            lchown(&config_file, Some(0), None)?;
+            fs::set_permissions(&config_file, Permissions::from_mode(0o640))?;
+        }
+        for dir in [&self.config_dir, &self.data_dir] {
+            fs::File::open(dir)?.sync_all()?;
+        }
+        self.created.clear();
+        self.has_unfinished_data = false;
+        Ok(config_file)
+    }
+}
+
+impl Drop for Installation {
+    fn drop(&mut self) {
+        // Errors are ignored: the command is already failing, and the next run names any file that is left.
+        if self.has_unfinished_data {
+            for path in entries(&self.data_dir) {
+                let _ = fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path));
+            }
+        }
+        for path in self.created.iter().rev() {
+            let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
+        }
+    }
+}
+
+fn ensure_absent(paths: impl IntoIterator<Item = PathBuf>) -> anyhow::Result<()> {
+    match paths.into_iter().find(|path| path.symlink_metadata().is_ok()) {
+        Some(path) => {
+            anyhow::bail!("{} already exists; setup never overwrites a node's files", path.display())
+        }
+        None => Ok(()),
+    }
+}
+
+/// Lists a directory, which may be missing or the root of a file system.
+fn entries(dir: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    paths.filter(|path| !path.ends_with("lost+found")).collect()
+}
+
+/// Changes the owner of a tree. Only `path` itself may be a symbolic link to a directory.
+fn change_owner(path: &Path, user: u32, group: u32) -> io::Result<()> {
+    let status = Command::new("chown")
+        .args(["-R", "-P", &format!("{user}:{group}")])
+        .arg(path.canonicalize()?)
+        .status()?;
+    if status.success() { Ok(()) } else { Err(io::Error::other(format!("chown failed with {status}"))) }
+}
+
+fn service_id(option: &str) -> anyhow::Result<u32> {
+    let output = Command::new("id").args([option, SERVICE_USER]).output().context("failed to run `id`")?;
+    let id = String::from_utf8_lossy(&output.stdout).trim().parse().ok();
+    id.with_context(|| format!("there is no user {SERVICE_USER}; install the package, or pass --dir"))
+}
+
+fn config_text(machine: &Machine, cluster: &ClusterSettings<'_>, data_dir: &Path) -> String {
+    let ClusterSettings { id, node, certificate_lifetime, .. } = cluster;
+    let (advertise, aliases, data_dir) = (&machine.advertise, json!(cluster.aliases), data_dir.display());
+    let listen = |port: u16, default: u16| {
+        if port == default { String::new() } else { format!("listen = \"{}\"\n", wildcard_address(port)) }
+    };
+    let cluster_listen = listen(machine.cluster_port, CLUSTER_PORT);
+    let http_listen = listen(machine.http_port, HTTP_PORT);
+    let https = if machine.https.is_some() { "https".to_owned() } else { format!("{data_dir}/node") };
+    let radius =
+        machine.radius_port.map(|port| format!("\n[radius]\nlisten = \":{port}\"\n")).unwrap_or_default();
+    format!(
+        r#"# Written by `tessera setup`. /usr/share/doc/tessera/node.example.toml describes all keys.
+
+[node]
+id = {node}
+data_dir = "{data_dir}"
+
+[cluster]
+id = "{id}"
+{cluster_listen}advertise = "{advertise}"
+key_file = "cluster.key"
+ca_file = "ca.pem"
+# With this key, the node issues and renews its own certificate.
+ca_key_file = "ca-key.pem"
+certificate_file = "{data_dir}/node.pem"
+private_key_file = "{data_dir}/node-key.pem"
+certificate_aliases = {aliases}
+certificate_lifetime_seconds = {certificate_lifetime}
+
+[http]
+{http_listen}certificate_file = "{https}.pem"
+private_key_file = "{https}-key.pem"
+{radius}"#
+    )
+}

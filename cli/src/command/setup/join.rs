@@ -1,0 +1,111 @@
+//! `tessera setup join`.
+
+use std::net::{IpAddr, SocketAddr, TcpStream, ToSocketAddrs as _};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::Args;
+use serde::Deserialize;
+use tessera_client::Secret;
+use tessera_node::setup_token::SetupToken;
+use tessera_node::start_request::StartRequest;
+use tessera_node::tls::IssuedCertificate;
+use zeroize::Zeroizing;
+
+use super::finish::NewNode;
+use super::installation::{ClusterSettings, Installation};
+use super::machine::{HOST_QUESTION, HTTP_PORT, MachineOptions, host_and_port, parse_host};
+use super::pinned_client::PinnedClient;
+use crate::command::connection::Connection;
+use crate::command::prompt;
+use crate::exit::UsageError;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Args, Debug)]
+pub(super) struct Join {
+    /// HTTPS address of any node
+    #[arg(value_name = "HOST[:PORT]")]
+    address: String,
+    /// Setup token; `-` reads it from standard input
+    #[arg(long, value_name = "TOKEN")]
+    token: Option<String>,
+    /// File with the setup token
+    #[arg(long, value_name = "FILE", conflicts_with = "token")]
+    token_file: Option<String>,
+    #[command(flatten)]
+    machine: MachineOptions,
+}
+
+#[derive(Deserialize)]
+struct Keys {
+    node: u64,
+    cluster_key: String,
+    ca_key: String,
+    peers: Vec<String>,
+    certificate_aliases: Vec<String>,
+    certificate_lifetime_seconds: u64,
+}
+
+impl Join {
+    pub(super) async fn run(self, connection: &Connection) -> anyhow::Result<()> {
+        if SetupToken::parse(&self.address).is_some() {
+            return Err(
+                UsageError("expected a node's address; pass the token with --token".to_owned()).into()
+            );
+        }
+        let mut installation = Installation::new(&self.machine)?;
+        let token = self.token()?;
+        let (server, own_address) =
+            self.find_route().with_context(|| format!("cannot connect to {}", self.address))?;
+        let (client, info) = PinnedClient::discover(server, &token).await?;
+        let host = match &self.machine.host {
+            Some(host) => host.clone(),
+            None if prompt::is_interactive() => prompt::ask(HOST_QUESTION, &own_address.to_string())?,
+            None => own_address.to_string(),
+        };
+        let machine = self.machine.resolve(&host, || Ok(info.radius_port))?;
+        installation.prepare(&machine)?;
+        let form = [("secret", token.secret.expose()), ("address", machine.advertise.as_str())];
+        let keys: Keys = client.post("/cluster/setup/redeem", &form).await.context("failed to join")?;
+        let key = Zeroizing::new(keys.cluster_key);
+        let cluster = ClusterSettings {
+            id: &info.cluster,
+            node: keys.node,
+            key: &key,
+            ca: &IssuedCertificate { certificate_pem: info.ca, private_key_pem: keys.ca_key.into() },
+            aliases: &keys.certificate_aliases,
+            certificate_lifetime: keys.certificate_lifetime_seconds,
+        };
+        let config = installation.configure(&machine, &cluster)?;
+        StartRequest::Join { peers: keys.peers, token: token.secret }.write(&config.node.data_dir)?;
+        let node =
+            NewNode { config_file: installation.commit()?, config, invitations: Vec::new(), password: None };
+        node.finish(&self.machine, connection).await
+    }
+
+    fn token(&self) -> anyhow::Result<SetupToken> {
+        let text = match (self.token.as_deref(), self.token_file.as_deref()) {
+            (Some("-"), _) | (None, None | Some("-")) => prompt::secret_from_stdin("Setup token")?,
+            (Some(text), _) => Secret::new(text),
+            (None, Some(path)) => Secret::new(prompt::read_text(path)?),
+        };
+        let problem = "the setup token is malformed; copy all of it from the output of `tessera setup token`";
+        Ok(SetupToken::parse(text.expose()).ok_or_else(|| UsageError(problem.to_owned()))?)
+    }
+
+    /// Returns the first of the node's addresses that accepts a connection, and this machine's address on that route.
+    fn find_route(&self) -> anyhow::Result<(SocketAddr, IpAddr)> {
+        let address = self.address.trim_start_matches("https://").trim_end_matches('/');
+        let address =
+            parse_host(address).map_or_else(|_| address.to_owned(), |host| host_and_port(&host, HTTP_PORT));
+        let mut last_error = anyhow::anyhow!("the name has no addresses");
+        for server in address.to_socket_addrs()? {
+            match TcpStream::connect_timeout(&server, CONNECT_TIMEOUT) {
+                Ok(stream) => return Ok((server, stream.local_addr()?.ip())),
+                Err(error) => last_error = error.into(),
+            }
+        }
+        Err(last_error)
+    }
+}

@@ -1,0 +1,129 @@
+//! The options and questions that the first machine and joining machines share.
+
+use std::net::{TcpListener, ToSocketAddrs as _, UdpSocket};
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use clap::{Args, value_parser};
+use tessera_node::config::wildcard_address;
+use tessera_node::tls::{self, ServerTls};
+
+use crate::command::prompt;
+use crate::exit::UsageError;
+
+pub(super) const HTTP_PORT: u16 = 7480;
+pub(super) const CLUSTER_PORT: u16 = 7580;
+pub(super) const RADIUS_PORT: u16 = 1812;
+pub(super) const HOST_QUESTION: &str = "Name or address of this machine for nodes and clients";
+
+#[derive(Args, Debug)]
+pub(super) struct MachineOptions {
+    /// Name or IP address at which nodes and clients reach this machine
+    #[arg(long, value_name = "HOST", value_parser = parse_host)]
+    pub(super) host: Option<String>,
+    /// Port for HTTPS
+    #[arg(long, value_name = "PORT", default_value_t = HTTP_PORT, value_parser = value_parser!(u16).range(1..))]
+    http_port: u16,
+    /// Port for traffic between nodes
+    #[arg(long, value_name = "PORT", default_value_t = CLUSTER_PORT, value_parser = value_parser!(u16).range(1..))]
+    cluster_port: u16,
+    /// Serve RADIUS on UDP port 1812
+    #[arg(long)]
+    radius: bool,
+    /// Serve RADIUS on this UDP port
+    #[arg(long, value_name = "PORT", value_parser = value_parser!(u16).range(1..))]
+    radius_port: Option<u16>,
+    /// Do not serve RADIUS
+    #[arg(long, conflicts_with_all = ["radius", "radius_port"])]
+    no_radius: bool,
+    /// Certificate chain for HTTPS [default: a certificate from the cluster's CA]
+    #[arg(long, value_name = "FILE", requires = "https_key")]
+    https_certificate: Option<PathBuf>,
+    /// Private key for --https-certificate
+    #[arg(long, value_name = "FILE", requires = "https_certificate")]
+    https_key: Option<PathBuf>,
+    /// Keep configuration and data in this directory, and do not use the systemd service
+    #[arg(long, value_name = "DIR")]
+    pub(super) dir: Option<PathBuf>,
+    /// Do not enable and start the systemd service
+    #[arg(long)]
+    pub(super) no_start: bool,
+}
+
+/// The checked settings of this machine.
+pub(super) struct Machine {
+    /// The cluster address as `host:port`.
+    pub(super) advertise: String,
+    pub(super) http_port: u16,
+    pub(super) cluster_port: u16,
+    pub(super) radius_port: Option<u16>,
+    /// The operator's own certificate.
+    pub(super) https: Option<ServerTls>,
+}
+
+pub(super) fn parse_host(text: &str) -> Result<String, UsageError> {
+    let host = text.trim_matches(['[', ']']);
+    if !tls::is_host(host) {
+        return Err(UsageError(format!("'{text}' is neither a host name nor an IP address")));
+    }
+    Ok(host.to_ascii_lowercase())
+}
+
+pub(super) fn host_and_port(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
+impl MachineOptions {
+    /// Asks the remaining questions and checks that a node can run with the answers.
+    pub(super) fn resolve(
+        &self,
+        host: &str,
+        default_radius_port: impl FnOnce() -> anyhow::Result<Option<u16>>,
+    ) -> anyhow::Result<Machine> {
+        let advertise = host_and_port(&parse_host(host)?, self.cluster_port);
+        let mut addresses =
+            advertise.to_socket_addrs().with_context(|| format!("failed to resolve {host}"))?;
+        anyhow::ensure!(
+            addresses.all(|address| !address.ip().is_unspecified()),
+            "other nodes cannot connect to {host}"
+        );
+        let radius_port = match self.radius_port.or(self.radius.then_some(RADIUS_PORT)) {
+            None if !self.no_radius => default_radius_port()?,
+            port => port,
+        };
+        self.check_ports(radius_port)?;
+        let Self { http_port, cluster_port, .. } = *self;
+        Ok(Machine { advertise, http_port, cluster_port, radius_port, https: self.https()? })
+    }
+
+    fn check_ports(&self, radius_port: Option<u16>) -> anyhow::Result<()> {
+        let mut ports = [self.http_port, self.cluster_port].into_iter().chain(radius_port);
+        anyhow::ensure!(
+            self.dir.is_some() || self.no_start || ports.all(|port| port >= 1024),
+            "the service is not allowed to use ports below 1024; choose another port, or pass --no-start and \
+             adapt the unit"
+        );
+        let bind = |port| {
+            TcpListener::bind(wildcard_address(port)).context(format!("cannot listen on TCP port {port}"))
+        };
+        let _listeners = (bind(self.http_port)?, bind(self.cluster_port)?);
+        if let Some(port) = radius_port {
+            UdpSocket::bind(wildcard_address(port)).context(format!("cannot listen on UDP port {port}"))?;
+        }
+        Ok(())
+    }
+
+    fn https(&self) -> anyhow::Result<Option<ServerTls>> {
+        const QUESTION: &str = "Use your own HTTPS certificate instead of a generated one?";
+        let (certificate, key) = match self.https_certificate.clone().zip(self.https_key.clone()) {
+            Some(files) => files,
+            // With --host, a script that happens to run on a terminal is not held up.
+            None if self.host.is_none() && prompt::is_interactive() && prompt::ask_yes_no(QUESTION)? => (
+                prompt::ask("Certificate chain file", "")?.into(),
+                prompt::ask("Private key file", "")?.into(),
+            ),
+            None => return Ok(None),
+        };
+        Ok(Some(tls::load_server(&certificate, &key)?))
+    }
+}

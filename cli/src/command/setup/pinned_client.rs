@@ -1,0 +1,111 @@
+//! An HTTPS client that trusts only the cluster's CA.
+//!
+//! It asks for the name that all node certificates share, so a node presents that certificate even if browsers get
+//! another one.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use reqwest::{ClientBuilder, RequestBuilder};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tessera_client::{ClientError, tls_config};
+use tessera_node::setup_token::SetupToken;
+use tessera_node::tls;
+use zeroize::Zeroizing;
+
+/// Longer than the longest commit timeout, so that a slow cluster does not waste a token.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(70);
+const REPLY_BYTES_MAX: usize = 1024 * 1024;
+const INFO_PATH: &str = "/cluster/setup";
+
+#[derive(Deserialize)]
+pub(super) struct ClusterInfo {
+    pub(super) cluster: String,
+    pub(super) ca: String,
+    pub(super) radius_port: Option<u16>,
+}
+
+pub(super) struct PinnedClient {
+    http: reqwest::Client,
+    url: String,
+}
+
+fn builder() -> ClientBuilder {
+    // No connection is kept, because the server may close it while the operator answers a question.
+    reqwest::Client::builder()
+        .no_proxy()
+        .redirect(reqwest::redirect::Policy::none())
+        .timeout(REQUEST_TIMEOUT)
+        .pool_max_idle_per_host(0)
+}
+
+impl PinnedClient {
+    pub(super) fn new(server: SocketAddr, cluster: &str, ca_pem: &str) -> anyhow::Result<Self> {
+        let cluster: uuid::Uuid = cluster.parse().context("invalid cluster ID")?;
+        let name = tls::member_name(&cluster.to_string());
+        let tls = tls_config(Some(ca_pem.as_bytes()), false)?;
+        let http = builder().use_preconfigured_tls(tls).resolve(&name, server).build()?;
+        Ok(Self { http, url: format!("https://{name}:{}", server.port()) })
+    }
+
+    /// Fetches the CA over an unverified connection, compares it with the token, and connects again with that CA.
+    pub(super) async fn discover(
+        server: SocketAddr,
+        token: &SetupToken,
+    ) -> anyhow::Result<(Self, ClusterInfo)> {
+        let unverified = builder().use_preconfigured_tls(tls_config(None, true)?).build()?;
+        let claimed: ClusterInfo = send(unverified.get(format!("https://{server}{INFO_PATH}")))
+            .await
+            .with_context(|| format!("failed to get the cluster's CA from {server}"))?;
+        anyhow::ensure!(
+            token.pins(&claimed.ca),
+            "the CA at {server} does not match the setup token: the token was altered, or this is another cluster"
+        );
+        let client = Self::new(server, &claimed.cluster, &claimed.ca)?;
+        let info = send(client.http.get(format!("{}{INFO_PATH}", client.url)))
+            .await
+            .with_context(|| format!("failed to verify that {server} is a node of the cluster"))?;
+        Ok((client, info))
+    }
+
+    pub(super) async fn post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        form: &[(&str, &str)],
+    ) -> anyhow::Result<T> {
+        send(self.http.post(format!("{}{path}", self.url)).form(form)).await
+    }
+
+    /// Fails with the node's own explanation unless it is ready.
+    pub(super) async fn check_ready(&self) -> anyhow::Result<()> {
+        let response = self.http.get(format!("{}/readyz", self.url)).send().await;
+        let response = response.context("the node is not running yet")?;
+        anyhow::ensure!(response.status().is_success(), "{}", response.text().await?.trim());
+        Ok(())
+    }
+}
+
+async fn send<T: DeserializeOwned>(request: RequestBuilder) -> anyhow::Result<T> {
+    let mut response = request.send().await.map_err(reqwest::Error::without_url)?;
+    if !response.status().is_success() {
+        return Err(ClientError::Status { code: response.status().as_u16() }.into());
+    }
+    let mut body = Zeroizing::new(Vec::new());
+    while let Some(chunk) = response.chunk().await? {
+        body.extend_from_slice(&chunk);
+        anyhow::ensure!(body.len() <= REPLY_BYTES_MAX, "the reply is too large");
+    }
+    value(serde_json::from_slice(&body).context("the reply is not JSON")?)
+}
+
+/// Extracts the value or the error from a reply. Parse errors are dropped, because they may quote a key.
+pub(super) fn value<T: DeserializeOwned>(mut reply: Value) -> anyhow::Result<T> {
+    if let Some(message) = reply.pointer("/result/error/message").and_then(Value::as_str) {
+        anyhow::bail!("{message}");
+    }
+    let value = reply.pointer_mut("/result/value").map(Value::take).unwrap_or_default();
+    serde_json::from_value(value).ok().context("the reply has an unexpected format")
+}

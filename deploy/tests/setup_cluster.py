@@ -1,0 +1,260 @@
+#!/usr/bin/env python3
+"""Runs the commands of docs/setup.md on machines with the Debian package that package.py has built. Needs root."""
+
+import http.server
+import itertools
+import json
+import os
+import re
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from package import REPOSITORY, run
+from setup_machines import Machine, create_network, install
+from tools import require, wait_for
+
+CREATE, JOIN, FIRST_LOGIN, NEW_TOKEN = (
+    block.strip() for block in re.findall(r"```sh\n(.*?)```", (REPOSITORY / "docs/setup.md").read_text(), re.DOTALL)
+)
+PASSWORD = "correct-horse-battery"
+OWN_CERTIFICATE = (
+    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout own-key.pem -out own.pem "
+    "-subj /CN=own -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:otp4.example.com"
+)
+
+
+def tokens_in(output):
+    return re.findall(r"--token (\S+)", output)
+
+
+def join(token, node="otp1.example.com"):
+    return JOIN.replace("TOKEN", token).replace("otp1.example.com", node)
+
+
+def in_parallel(function, *arguments):
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(function, *arguments))
+
+
+class Gateway:
+    """A RADIUS client with alice's token."""
+
+    def __init__(self, first):
+        (first.home / "users").write_text("alice:*:1001:1001::/home/alice:/bin/sh\n")
+        output = first.run(FIRST_LOGIN)
+        self.seed, self.secret = re.search(r"secret=(\w+)", output)[1], output.split()[-1]
+        self.counter = itertools.count()
+
+    def log_in(self, machine):
+        otp = run("oathtool", "--hotp", "--base32", "--counter", next(self.counter), self.seed).strip()
+        request = f"User-Name=alice,User-Password=1234{otp},Message-Authenticator=0x00"
+        assert "Access-Accept" in run("radclient", "-r", 30, "-t", 2, machine.address, "auth", self.secret, input=request)
+
+
+def create_cluster(first, second, third):
+    (first.home / "admin-password").write_text("short\n")
+    first.fails(CREATE, "at least 8 characters")
+    (first.home / "admin-password").write_text(f"{PASSWORD}\n")
+    first.fails("tessera setup", "--host is missing")
+    first.fails(f"{CREATE} --http-port 7580", "cannot listen on TCP port 7580")
+    first.fails(f"{CREATE} --http-port 443", "below 1024")
+    output = first.run(CREATE)
+    assert "/etc/tessera/cluster.key" in output and "no_spare_voter" in output, output
+    tokens = tokens_in(output)
+    assert len(tokens) == 2 and all(join(token) in output for token in tokens), output
+    in_parallel(Machine.run, [second, third], map(join, tokens))
+    wait_for("three voters", lambda: "3 of 3 voters" in first.run("tessera cluster status"))
+    first.fails(CREATE, "already exists")
+    for machine in (first, second, third):
+        machine.run("test -L /etc/systemd/system/multi-user.target.wants/tessera.service")
+        assert not machine.run("find /etc/tessera /var/lib/tessera -perm /007")
+        patterns = " ".join(f"-e {secret}" for secret in [PASSWORD, *(token.split(".")[0] for token in tokens)])
+        assert not machine.attempt(f"grep -rl {patterns} /etc/tessera /var/lib/tessera /run/tessera.log").stdout
+    return tokens
+
+
+def check_bad_tokens(first, spare, used):
+    expired = json.loads(first.run(f"{NEW_TOKEN} --lifetime 1 --json"))
+    revoked, token = (tokens_in(first.run(NEW_TOKEN))[0] for _ in range(2))
+    first.run(f"tessera cluster remove {revoked.split('-')[0]}")
+
+    def altered(position):
+        return token[:position] + ("b" if token[position] == "a" else "a") + token[position + 1 :]
+
+    spare.fails(join(used), "has already been used")
+    spare.fails(join(used, "otp3.example.com"), "has already been used")
+    spare.fails(join(revoked), "was revoked")
+    spare.fails(join(altered(10)), "is invalid")
+    spare.fails(join(altered(50)), "does not match the setup token")
+    spare.fails(join(token[:-1]), "is malformed")
+    spare.fails(join(token, "192.0.2.10"), "cannot connect to")
+    spare.fails(f"{join(token)} --host otp1.example.com", "--replace 1")
+    check_server_without_ca_key(first, spare, token)
+    wait_for("the token to expire", lambda: time.time() > expired["expires"] + 2)
+    spare.fails(join(expired["token"]), "has expired")
+    # The token has survived all that, and works exactly once when it is sent to all nodes at the same time.
+    (spare.home / "token").write_text(f"{token}\n")
+    command = "tessera setup join otp{0}.example.com --token-file token --dir race{0}"
+    command += " --http-port 800{0} --cluster-port 900{0} --no-radius"
+    results = in_parallel(spare.attempt, map(command.format, (1, 2, 3)))
+    assert sum("has already been used" in done.stderr for done in results) == 2, results
+    assert len(list(spare.home.glob("race*"))) == 1, results
+    audit = first.run("tessera audit search --action 'cluster/setup/*' --json")
+    assert spare.address in audit and "is invalid" in audit and token.split(".")[0] not in audit, audit
+    assert "admin@" in first.run("tessera audit search --action admins/setup-token --json")
+
+
+def check_server_without_ca_key(first, spare, token):
+    """A server that repeats the cluster's public reply, as a proxy would, is never sent the secret."""
+    reply = first.run("curl --silent --cacert /etc/tessera/ca.pem https://otp1.example.com:7480/cluster/setup").encode()
+    requests = []
+
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200)
+            self.send_header("Content-Length", str(len(reply)))
+            self.end_headers()
+            self.wfile.write(reply)
+
+        def log_request(self, *_):
+            requests.append(self.requestline)
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(spare.home / "own.pem", spare.home / "own-key.pem")
+    with http.server.HTTPServer(("192.0.2.10", 7480), Proxy) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        spare.fails(join(token, "192.0.2.10"), "failed to verify")
+        server.shutdown()
+    assert requests == ["GET /cluster/setup HTTP/1.1"], requests
+
+
+def check_questions(first, second):
+    """Sets up a second cluster on terminals. Its first node has the operator's own HTTPS certificate."""
+    dialogue = [
+        ("Name or address", "otp4.example.com"),
+        ("RADIUS", "y"),
+        ("own HTTPS", "y"),
+        ("chain file", "own.pem"),
+        ("key file", "own-key.pem"),
+        ("New password", PASSWORD),
+        ("repeat", PASSWORD),
+    ]
+    screen = first.answer(
+        "tessera setup --nodes 2 --alias otp.example.com --certificate-lifetime 8640000 --ca own.pem", dialogue
+    )
+    assert "no_spare_voter" in screen and PASSWORD not in screen, screen
+    [token] = tokens_in(screen)
+    dialogue = [("Setup token", token), ("Name or address", "otp5.example.com"), ("own HTTPS", ""), ("Password", PASSWORD)]
+    screen = second.answer("tessera setup join otp4.example.com", dialogue)
+    assert "no_spare_voter" in screen and "UDP 1812" in screen and token not in screen, screen
+    assert "DNS:otp.example.com" in second.run("openssl x509 -in /var/lib/tessera/node.pem -noout -text")
+    assert second.attempt("openssl x509 -in /var/lib/tessera/node.pem -checkend 8640001").returncode == 1
+    check_rights(second)
+
+
+def check_rights(machine):
+    """Neither an API key nor an administrator who may only manage members can create a setup token."""
+    output = machine.run("tessera admin api-key create robot --scope cluster --scope system --scope admin")
+    machine.fails(f"{NEW_TOKEN} --api-key {re.search(r'tsk[.][!-~]+', output)[0]}", "lacks the scope")
+    machine.run("tessera admin add eve --new-password -", PASSWORD)
+    machine.run("tessera policy set members --scope cluster --action members --admin eve")
+    as_eve = f"--user eve --password {PASSWORD}"
+    machine.run(f"tessera cluster token {as_eve}")
+    machine.fails(f"{NEW_TOKEN} {as_eve}", "permission")
+
+
+def replace_first_node(first, second, gateway):
+    """The first machine is lost with all its files, and comes back with a token from another node."""
+    first.kill()
+    first.run("rm -r /etc/tessera/* /var/lib/tessera")
+    gateway.log_in(second)
+    second.run(
+        f"tessera login --url https://{second.address}:7480 --ca /etc/tessera/ca.pem --user admin --password -", PASSWORD
+    )
+    first.run(second.run(f"{NEW_TOKEN} --replace 1").strip() + " --host otp1.example.com")
+    wait_for("three voters", lambda: "3 of 3 voters" in second.run("tessera cluster status"))
+    gateway.log_in(first)
+
+
+def check_renewal(machines, gateway):
+    """Replaces the CA and shortens the lifetime. Two nodes then outlive their certificates while the third is down."""
+    first, *others = machines
+    cluster = re.search(r'^id = "(.*)"', first.run("cat /etc/tessera/node.toml"), re.MULTILINE)[1]
+    first.run(f"tessera cert ca --cluster-id {cluster} --out ca.pem --key-out ca-key.pem")
+    for machine in machines:
+        machine.kill()
+    for machine in machines:
+        for name in ("ca.pem", "ca-key.pem"):
+            (machine.home / name).write_bytes((first.home / name).read_bytes())
+        machine.run("sudo install -o tessera -m 600 ca.pem ca-key.pem /etc/tessera")
+        machine.run("sed -i '/^certificate_lifetime_seconds/s/=.*/= 20/' /etc/tessera/node.toml")
+        machine.start()
+    first.wait_until_ready("otp1.example.com")
+    first.kill()
+    for machine in others:
+        machine.wait_until_ready(machine.address)
+    for machine in machines:
+        machine.run("cp /var/lib/tessera/node.pem initial.pem")
+
+    def have_expired():
+        for machine in others:
+            gateway.log_in(machine)
+        return all("has expired" in machine.attempt("openssl verify -CAfile ca.pem initial.pem").stderr for machine in machines)
+
+    wait_for("the initial certificates to expire", have_expired)
+    for machine in others:
+        machine.wait_until_ready(machine.address)
+    # This node's connections are all new, so they need renewed certificates in both directions.
+    first.start()
+    first.wait_until_ready("otp1.example.com")
+    gateway.log_in(first)
+    others[0].kill()
+    gateway.log_in(first)
+
+
+def check_all(machines):
+    first, second, third, fourth, fifth = machines
+    tokens = create_cluster(first, second, third)
+    gateway = Gateway(first)
+    for machine in (first, second, third):
+        gateway.log_in(machine)
+    print("three commands, three nodes, a RADIUS login at each", flush=True)
+    first.run("sudo tessera backup enable")
+    fourth.run(OWN_CERTIFICATE)
+    check_bad_tokens(first, fourth, tokens[0])
+    print("bad tokens fail and leave nothing behind", flush=True)
+    with ThreadPoolExecutor() as pool:
+        questions = pool.submit(check_questions, fourth, fifth)
+        replace_first_node(first, second, gateway)
+        check_renewal([first, second, third], gateway)
+        questions.result()
+    print("interactive setup, a replaced first node, a replaced CA, renewed certificates", flush=True)
+
+
+def main():
+    if "TESSERA_SETUP_DIRECTORY" not in os.environ:
+        require("unshare", "nsenter", "ip", "systemctl", "radclient", "oathtool", "openssl", "curl")
+        with tempfile.TemporaryDirectory(prefix="tessera-setup-") as directory:
+            command = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, __file__]
+            sys.exit(subprocess.run(command, env={**os.environ, "TESSERA_SETUP_DIRECTORY": directory}, check=False).returncode)
+    package = max((REPOSITORY / "target/debian").glob("tessera_*.deb"), key=lambda path: path.stat().st_mtime)
+    create_network()
+    layer = install(package, Path(os.environ["TESSERA_SETUP_DIRECTORY"]))
+    machines = [Machine(number, layer) for number in range(1, 6)]
+    try:
+        check_all(machines)
+    except Exception:
+        for machine in machines:
+            print(f"--- log of {machine.address}\n{machine.log()[-3000:]}", flush=True)
+        raise
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,142 @@
+"""Machines for setup_cluster.py: each has its own network namespace and its own copy of a system with the package."""
+
+import os
+import pty
+import re
+import select
+import signal
+import subprocess
+
+from package import mount_overlay, run
+from tools import TIMEOUT, wait_for
+
+ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/home/operator"}
+# systemd cannot boot without changing the host's cgroups. This stand-in enables the unit with the real systemctl, then runs the
+# unit's commands as its user, with a read-only /etc. It ignores the backup timer.
+SYSTEMCTL = """#!/bin/sh -e
+case "$*" in *tessera-backup*|daemon-reload) exit ;; esac
+[ "$*" = "enable --now tessera" ]
+SYSTEMD_OFFLINE=1 /bin/systemctl --quiet enable tessera
+as_service="setpriv --reuid {User} --regid {Group} --clear-groups --no-new-privs"
+$as_service {ExecStartPre} >/dev/null
+setsid unshare --mount --propagation unchanged sh -ec "mount --bind -o ro /etc /etc; exec $as_service {ExecStart}" \\
+    </dev/null >>/run/tessera.log 2>&1 &
+echo $! >/run/tessera.pid
+"""
+
+
+def create_network():
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "link", "add", "lan", "up", "address", "02:00:00:00:00:10", "type", "bridge")
+    run("ip", "address", "add", "192.0.2.10/24", "dev", "lan")
+
+
+def install(package, directory):
+    """Installs the package on an overlay, and returns the layer with the changes."""
+    root = mount_overlay(directory)
+    (root / "tmp/tessera.deb").write_bytes(package.read_bytes())
+    run("chroot", root, "sh", "-ec", "rm -f /var/lib/man-db/auto-update; dpkg --install /tmp/tessera.deb")
+    unit = run("chroot", root, "cat", "/lib/systemd/system/tessera.service")
+    scripts = {
+        "systemctl": SYSTEMCTL.format(**dict(re.findall(r"^(\w+)=(.*)$", unit, re.MULTILINE))),
+        "sudo": '#!/bin/sh\nexec "$@"\n',
+    }
+    for name, text in scripts.items():
+        (root / "usr/local/bin" / name).write_text(text)
+        (root / "usr/local/bin" / name).chmod(0o755)
+    for name in ("run/systemd/system", "home/operator"):
+        (root / name).mkdir(parents=True, exist_ok=True)
+    # It could be a link that leads out of the overlay.
+    (root / "etc/hosts").unlink(missing_ok=True)
+    (root / "etc/hosts").write_text("".join(f"192.0.2.{number} otp{number}.example.com\n" for number in range(1, 10)))
+    run("umount", "--recursive", "--lazy", root)
+    return directory / "changes/upper"
+
+
+class Machine:
+    def __init__(self, number, layer):
+        self.address = f"192.0.2.{number}"
+        directory = layer.parent / f"otp{number}"
+        self.root, self.changes = directory / "root", directory / "upper"
+        self.home = self.root / "home/operator"
+        for name in ("root", "upper", "work"):
+            (directory / name).mkdir(parents=True)
+        run(
+            "mount",
+            "-t",
+            "overlay",
+            "overlay",
+            "-o",
+            f"lowerdir={layer}:/,upperdir={self.changes},workdir={directory}/work",
+            self.root,
+        )
+        for name in ("proc", "dev"):
+            run("mount", "--rbind", f"/{name}", self.root / name)
+        holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
+        holder.stdout.readline()
+        self.shell = [
+            "nsenter",
+            f"--net=/proc/{holder.pid}/ns/net",
+            "chroot",
+            self.root,
+            "env",
+            "-C",
+            "/home/operator",
+            "sh",
+            "-ec",
+        ]
+        run("ip", "link", "add", f"otp{number}", "type", "veth", "peer", "name", "eth0", "netns", holder.pid)
+        run("ip", "link", "set", f"otp{number}", "master", "lan", "up")
+        self.run(f"ip link set lo up; ip address add {self.address}/24 dev eth0; ip link set eth0 up")
+
+    def attempt(self, script, stdin=""):
+        return subprocess.run(
+            [*self.shell, script], input=stdin, env=ENVIRONMENT, capture_output=True, text=True, check=False, timeout=TIMEOUT
+        )
+
+    def run(self, script, stdin=""):
+        done = self.attempt(script, stdin)
+        assert done.returncode == 0, f"{script}: {done.stdout}{done.stderr}"
+        return done.stdout
+
+    def fails(self, script, message):
+        """The command fails with this message. Unless a node is running, no file on the machine is added or removed."""
+        self.run("touch /etc/tessera /var/lib .")
+        before = set(self.changes.rglob("*"))
+        done = self.attempt(script)
+        assert done.returncode != 0 and message in done.stderr, f"{script}: {done.stdout}{done.stderr}"
+        assert (self.root / "run/tessera.pid").exists() or set(self.changes.rglob("*")) == before, f"{script} left files behind"
+
+    def answer(self, script, dialogue):
+        """Runs a command on a terminal, answers each question, and returns what the terminal showed."""
+        terminal, device = pty.openpty()
+        process = subprocess.Popen([*self.shell, script], env=ENVIRONMENT, stdin=device, stdout=device, stderr=device)
+        os.close(device)
+        screen, position, pending = "", 0, list(dialogue)
+        while select.select([terminal], [], [], TIMEOUT)[0]:
+            try:
+                screen += os.read(terminal, 4096).decode()
+            except OSError:  # The command has closed the terminal.
+                break
+            if pending and pending[0][0] in screen[position:]:
+                position = len(screen)
+                os.write(terminal, f"{pending.pop(0)[1]}\n".encode())
+        assert not pending and process.wait(TIMEOUT) == 0, screen
+        return screen
+
+    def start(self):
+        self.run("systemctl enable --now tessera")
+
+    def kill(self):
+        pid = int((self.root / "run/tessera.pid").read_text())
+        os.kill(pid, signal.SIGKILL)
+        # The test is the init process of its PID namespace, so it has adopted the node.
+        os.waitpid(pid, 0)
+
+    def wait_until_ready(self, host):
+        command = f"curl --fail --silent --cacert /etc/tessera/ca.pem https://{host}:7480/readyz"
+        wait_for(f"{host} to be ready", lambda: self.attempt(command).returncode == 0)
+
+    def log(self):
+        path = self.root / "run/tessera.log"
+        return path.read_text() if path.exists() else ""

@@ -1,0 +1,40 @@
+//! The settings with which a node issues its own certificate.
+
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::values::Reader;
+use crate::tls;
+
+const DAY: u64 = 24 * 3600;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Renewal {
+    pub ca_key_file: PathBuf,
+    /// Names and addresses for the certificate, besides the host in `cluster.advertise`.
+    pub aliases: Vec<String>,
+    pub lifetime: Duration,
+}
+
+impl Renewal {
+    pub const DEFAULT_LIFETIME_SECONDS: u64 = 365 * DAY;
+    /// Apple's clients reject certificates that are valid for more than 825 days, and ours are backdated by one.
+    pub const LIFETIME_SECONDS: RangeInclusive<u64> = 20..=824 * DAY;
+
+    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let aliases: Vec<String> = reader.take("cluster.certificate_aliases").unwrap_or_default();
+        if !aliases.iter().all(|alias| tls::is_host(alias)) {
+            reader.reject("cluster.certificate_aliases", "expected host names and IP addresses");
+        }
+        let seconds = reader.take_in_range("cluster.certificate_lifetime_seconds", Self::LIFETIME_SECONDS);
+        let lifetime = Duration::from_secs(seconds.unwrap_or(Self::DEFAULT_LIFETIME_SECONDS));
+        Some(Self { ca_key_file: reader.take_path("cluster.ca_key_file")?, aliases, lifetime })
+    }
+
+    /// Returns the certificate's hosts for a node with this `host:port`.
+    pub(crate) fn hosts(&self, advertise: &str) -> Vec<String> {
+        let host = advertise.rsplit_once(':').map_or(advertise, |(host, _)| host).trim_matches(['[', ']']);
+        std::iter::once(host.to_owned()).chain(self.aliases.iter().cloned()).collect()
+    }
+}
