@@ -185,6 +185,14 @@ impl Context<'_> {
         Ok(false)
     }
 
+    /// Discards the writes and effects of the request so far. The audit row is kept.
+    pub(crate) fn discard_changes(&mut self) {
+        self.view.discard_writes();
+        self.rows.clear();
+        self.history.clear();
+        self.effects.clear();
+    }
+
     /// Encrypts a secret with a fresh nonce, bound to its purpose and to the record named by `identity`.
     pub(crate) fn seal(
         &mut self,
@@ -304,6 +312,9 @@ pub const ALIASES_LEVEL: u32 = 5;
 
 /// Minimum format level for NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
 pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
+
+/// Minimum format level for storing when a backup was last verified.
+pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
 
 /// Returns true if passwords in URLs may be encrypted.
 ///

@@ -139,10 +139,7 @@ pub fn decide_dyn(
         }
         Err(Stop::Defect(defect)) => return Step::Defect(defect),
         Err(Stop::Refuse(refusal)) => {
-            cx.view.discard_writes();
-            cx.rows.clear();
-            cx.history.clear();
-            cx.effects.clear();
+            cx.discard_changes();
             cx.audit.success = false;
             cx.note(&refusal.to_string());
             if let Refusal::UnknownSerial(serial) = &refusal

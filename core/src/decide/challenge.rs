@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 pub(crate) use self::issue::{TokenToChallenge, create};
 use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
 use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, transaction_root};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
@@ -59,11 +60,21 @@ pub(crate) fn find_by_transaction(cx: &mut Context<'_>, transaction: &str) -> Ve
 
 /// Returns true if the input is meant as an answer to `transaction`. If the transaction no longer exists, the input is
 /// either a late answer, such as a code or "OK", or a new login from a client that kept an old ID.
-pub(crate) fn is_probably_answer(cx: &mut Context<'_>, transaction: Option<&str>, input: &str) -> bool {
+///
+/// Answers are kept from the directory, so another user's transaction must not count: it would hide password guesses.
+pub(crate) fn is_probably_answer(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    transaction: Option<&str>,
+    input: &str,
+) -> bool {
     const ANSWER_LETTERS_MAX: usize = 3;
     let Some(transaction) = transaction.filter(|id| !id.is_empty()) else { return false };
     input.chars().filter(|c| !c.is_ascii_digit()).count() <= ANSWER_LETTERS_MAX
-        || !find_by_transaction(cx, transaction).is_empty()
+        || find_by_transaction(cx, transaction).iter().any(|found| {
+            let token = cx.view.token(&found.record.serial);
+            token.is_some_and(|token| token.owner.as_ref().is_some_and(|owner| user.matches_owner(owner)))
+        })
 }
 
 fn load_challenges(cx: &mut Context<'_>, keys: &[Key]) -> Vec<StoredChallenge> {

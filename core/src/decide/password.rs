@@ -97,7 +97,12 @@ pub(crate) fn verify_whole_input(
     let Some(mut hints) = hints else { return verify(cx, user, text) };
     let password_first = cx.view.configuration().settings.prepends_pin();
     let by_format = split_by_format(text, input.formats, password_first);
-    let Some(part) = split_by_hint(&hints, text, password_first)?.or(by_format) else {
+    let known = find_known_password(&hints, text, password_first)?;
+    if let Some(known) = known.filter(|known| text.chars().count() < known.chars().count() + EXTRA_CHARS_MIN)
+    {
+        return verify_extension(cx, user, hints, text, known);
+    }
+    let Some(part) = known.map(|text| PasswordPart { text, is_likely: true }).or(by_format) else {
         return verify(cx, user, text);
     };
     let is_repeat = hints.record_input(text)?;
@@ -144,11 +149,43 @@ pub(crate) fn verify_next_to_otp(
     user: &KnownUser,
     text: &str,
 ) -> Result<PasswordResult, Stop> {
-    if text.trim_matches([' ', ',']) == text {
+    let password_first = cx.view.configuration().settings.prepends_pin();
+    if let Some(hints) = load_hints(cx, user)
+        && !hints.is_accepted(text)?
+        && let Some(known) = find_known_password(&hints, text, password_first)?
+    {
+        verify_extension(cx, user, hints, text, known)
+    } else if text.trim_matches([' ', ',']) == text {
         verify(cx, user, text)
     } else {
         verify_part(cx, user, text, text)
     }
+}
+
+/// Verifies text that extends the `known` password, and so is either a new password or a typo.
+///
+/// After a failed bind, the known password is sent instead. That resets the directory's count of wrong passwords, so
+/// typos never add up to a lockout.
+fn verify_extension(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    mut hints: Hints<'_>,
+    text: &str,
+    known: &str,
+) -> Result<PasswordResult, Stop> {
+    if !hints.has_rejections() || hints.is_rejected(known)? {
+        hints.record_input(text)?;
+        probe(cx, user, &mut hints, text)?;
+        hints.store(cx);
+        return verify(cx, user, text);
+    }
+    let result = probe(cx, user, &mut hints, known)?;
+    if result.is_correct() && !hints.is_rejected(text)? {
+        hints.clear_attempts();
+    }
+    hints.store(cx);
+    cx.note("the input was not tried as a password, because it may include a typo");
+    Ok(if result == PasswordResult::Unavailable { result } else { PasswordResult::NotAccepted })
 }
 
 /// Returns true if the user's resolver may lock accounts after wrong passwords.
@@ -161,27 +198,35 @@ fn load_hints<'a>(cx: &mut Context<'a>, user: &KnownUser) -> Option<Hints<'a>> {
 }
 
 /// Finds the last accepted password at the start of `text`, or at its end if the OTP comes first.
-fn split_by_hint<'t>(
+fn find_known_password<'t>(
     hints: &Hints<'_>,
     text: &'t str,
     password_first: bool,
-) -> Result<Option<PasswordPart<'t>>, Stop> {
-    for (_, rest) in splits(text, password_first).into_iter().skip(EXTRA_CHARS_MIN - 1) {
+) -> Result<Option<&'t str>, Stop> {
+    for (_, rest) in splits(text, password_first) {
         if hints.is_accepted(rest)? {
-            return Ok(Some(PasswordPart { text: rest, is_likely: true }));
+            return Ok(Some(rest));
         }
     }
     Ok(None)
 }
 
 /// Checks a candidate and records the result in the hints. This does not authenticate the user.
-fn probe(cx: &mut Context<'_>, user: &KnownUser, hints: &mut Hints<'_>, candidate: &str) -> Result<(), Stop> {
-    let Some(question) = question(cx, &user.owner, candidate) else { return Ok(()) };
-    // An outage or a locked account says nothing about the candidate.
-    if let Answer::Verdict(is_correct) = cx.ask(question)? {
-        hints.record_result(candidate, *is_correct)?;
+fn probe(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    hints: &mut Hints<'_>,
+    candidate: &str,
+) -> Result<PasswordResult, Stop> {
+    let Some(question) = question(cx, &user.owner, candidate) else { return Ok(PasswordResult::NotAccepted) };
+    let answer = cx.ask(question)?;
+    if answer.resolver_failure().is_some() {
+        return Ok(PasswordResult::Unavailable);
     }
-    Ok(())
+    // A locked account says nothing about the candidate.
+    let Answer::Verdict(is_correct) = answer else { return Ok(PasswordResult::NotAccepted) };
+    hints.record_result(candidate, *is_correct)?;
+    Ok(if *is_correct { PasswordResult::Correct } else { PasswordResult::NotAccepted })
 }
 
 /// Returns the question that checks `password`, or `None` if it must not be sent.

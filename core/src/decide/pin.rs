@@ -259,6 +259,18 @@ impl<'a> PinCheck<'a> {
         }
     }
 
+    /// Verifies a password that was entered separately, and so cannot include part of the OTP.
+    pub(crate) fn accepts_exact_password(
+        &mut self,
+        cx: &mut Context<'_>,
+        submitted: &str,
+    ) -> Result<bool, Stop> {
+        let Some(user) = self.user else { return Ok(false) };
+        let result = password::verify(cx, user, submitted)?;
+        self.resolver_unavailable |= result == PasswordResult::Unavailable;
+        Ok(result.is_correct())
+    }
+
     fn verify_password(&mut self, cx: &mut Context<'_>, submitted: &str) -> Result<bool, Stop> {
         let Some(user) = self.user else { return Ok(false) };
         let result = password::verify_next_to_otp(cx, user, submitted)?;

@@ -5,6 +5,32 @@
 use http::header::USER_AGENT;
 use tessera_api_http::call::Call;
 
+/// The default names of HTTP tools and libraries, which encode once. PowerShell calls itself Mozilla.
+const HTTP_CLIENTS: [&str; 22] = [
+    "apache-httpclient",
+    "axios",
+    "curl",
+    "faraday",
+    "go-http-client",
+    "guzzlehttp",
+    "httpie",
+    "java",
+    "java-http-client",
+    "libwww-perl",
+    "mozilla",
+    "node",
+    "node-fetch",
+    "postmanruntime",
+    "python",
+    "python-httpx",
+    "python-requests",
+    "python-urllib",
+    "python-urllib3",
+    "ruby",
+    "undici",
+    "wget",
+];
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Plugin {
     Windows,
@@ -14,7 +40,7 @@ pub(super) enum Plugin {
     FreeRadius,
     /// A plugin built on the Java client before 1.6, which form-encodes its parameters twice.
     LegacyJava,
-    /// Another plugin that is known to encode its parameters once.
+    /// Another caller that is known to encode its parameters once.
     SingleEncoding,
     Unknown,
 }
@@ -41,6 +67,7 @@ impl Plugin {
             "privacyidea-adfs" | "privacyidea-ldap-proxy" | "simplesamlphp" | "privacyidea-simplesamlphp" => {
                 Self::SingleEncoding
             }
+            _ if name.is_empty() || HTTP_CLIENTS.contains(&name) => Self::SingleEncoding,
             _ => Self::Unknown,
         }
     }

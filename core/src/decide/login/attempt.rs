@@ -19,9 +19,11 @@
 //! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
 //! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
 //! If the PIN is the resolver password, [`password`] determines the order of the checks.
+//! A wrong OTP also counts if the request triggers a challenge or polls for a push; see [`guesses`].
 
 mod challenge_types;
 mod forward_target;
+mod guesses;
 mod input;
 mod outcome;
 mod password;
@@ -318,7 +320,11 @@ impl<'a> TokenChecker<'a> {
             }
             ResponseMode::OnPhone => Ok(self.login.is_from_phone()),
             ResponseMode::WhileOpen => {
-                if self.login.submitted.expose().is_empty() || self.is_pin_only(cx, subject)? {
+                // If any input passes as the PIN, only the transaction ID identifies a response.
+                let may_be_pin = !self.ignores_pin() || self.login.transaction.is_none();
+                if self.login.submitted.expose().is_empty()
+                    || (may_be_pin && self.is_pin_only(cx, subject)?)
+                {
                     return Ok(false);
                 }
                 Ok(has_challenge_data(self.login.options) || !self.open_challenges(cx, subject).is_empty())
@@ -460,8 +466,9 @@ impl<'a> TokenChecker<'a> {
         if split.pin_only {
             return self.is_pin_only(cx, subject);
         }
-        if self.uses_password() && !self.login.form.allows_password(split.pin) {
-            return Ok(false);
+        if self.uses_password() && self.login.form.password().is_some() {
+            return Ok(self.login.form.allows_password(split.pin)
+                && self.pins.accepts_exact_password(cx, split.pin)?);
         }
         if self.pins.accepts(cx, subject.serial, subject.token, split.pin)? {
             return Ok(true);

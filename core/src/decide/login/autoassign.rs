@@ -17,12 +17,13 @@ use crate::decide::challenge::is_probably_answer;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::password::{self, AmbiguousInput, OtpFormat};
 use crate::decide::pin::{Split, store_pin};
-use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
+use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
+use crate::policy::catalogue::authentication::PASSTHRU;
 use crate::policy::catalogue::enrollment::{
     AUTOASSIGNMENT, AUTOASSIGNMENT_FORWARD, AUTOASSIGNMENT_FROM_REALM, AUTOASSIGNMENT_WITHOUT_PASSWORD,
     IGNORE_AUTOASSIGNMENT_PIN,
@@ -117,7 +118,9 @@ pub(super) fn verified_password<'c>(
         formats.dedup();
     }
     let text = submitted.expose();
-    let is_answer = is_probably_answer(cx, check.transaction_id.as_deref(), text);
+    // With `passthru`, only the directory counts wrong passwords, so it must see them.
+    let is_answer = !is_set(cx, &PASSTHRU, PolicyTarget::user(user))?
+        && is_probably_answer(cx, user, check.transaction_id.as_deref(), text);
     let result =
         password::verify_whole_input(cx, user, AmbiguousInput { text, formats: &formats, is_answer })?;
     Ok(result.is_correct().then_some(submitted))

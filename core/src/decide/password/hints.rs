@@ -61,6 +61,10 @@ impl<'a> Hints<'a> {
         Ok(self.current.rejected.contains(&self.tag(text)?))
     }
 
+    pub(super) const fn has_rejections(&self) -> bool {
+        !self.current.rejected.is_empty()
+    }
+
     /// Records an ambiguous input. Returns true if it repeats the previous one.
     pub(super) fn record_input(&mut self, text: &str) -> Result<bool, SealError> {
         let tag = self.tag(text)?;
@@ -95,7 +99,7 @@ impl<'a> Hints<'a> {
         self.current.expires_at = self.current.expires_at.max(end);
     }
 
-    fn clear_attempts(&mut self) {
+    pub(super) fn clear_attempts(&mut self) {
         self.current.rejected.clear();
         self.current.last_input = None;
         self.current.attempts_expire_at = None;

@@ -64,6 +64,11 @@ impl OtpFormat {
         count > 0 && (lengths().any(|length| length == count) || lengths().min() == Some(count + 1))
     }
 
+    /// Returns true if `text` is long enough to be an OTP and has no foreign characters.
+    pub(crate) fn matches(self, text: &str) -> bool {
+        text.chars().count() >= self.length.max(1) && text.chars().all(|c| self.allows(c))
+    }
+
     const fn allows(self, c: char) -> bool {
         match self.alphabet {
             Alphabet::Digits => c.is_ascii_digit(),

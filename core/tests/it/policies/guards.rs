@@ -5,6 +5,7 @@ mod administrators;
 mod challenges;
 mod chap;
 mod directory_lockout;
+mod guesses;
 mod limits;
 mod model;
 mod pairing;

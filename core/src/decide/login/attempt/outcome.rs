@@ -23,6 +23,7 @@ use crate::record::{Key, Record, TokenV1};
 impl TokenChecker<'_> {
     pub(super) fn combine_results(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         let mut candidates = std::mem::take(&mut self.candidates);
+        self.expose_wrong_answers(&mut candidates);
         let count_where = |predicate: fn(&CheckResult) -> bool| {
             candidates.iter().filter(|candidate| predicate(&candidate.result)).count()
         };
@@ -52,7 +53,6 @@ impl TokenChecker<'_> {
                 Verdict::default()
             }
             (0, 0, false) => self.fail(cx, &mut candidates, failure_scope)?,
-            // Fail counters stay unchanged.
             (0, ..) => return self.challenge(cx, &candidates),
             (..) => reject_multiple_matches(cx, &mut candidates),
         };
@@ -90,7 +90,13 @@ impl TokenChecker<'_> {
         Ok(verdict)
     }
 
-    fn challenge(&self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
+    fn challenge(&mut self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
+        let guessed = self.guessed_tokens(cx, candidates)?;
+        let challenge = self.create_challenge(cx, candidates);
+        self.count_guesses(cx, &guessed, challenge)
+    }
+
+    fn create_challenge(&self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
         let is_challenged = |candidate: &CheckedToken| matches!(candidate.result, CheckResult::Challenged(_));
         let tokens: Vec<TokenToChallenge> = candidates
             .iter()

@@ -67,7 +67,7 @@ impl TokenChecker<'_> {
         }
         let formats: Vec<OtpFormat> =
             serials.iter().filter_map(|serial| expected_format(cx, serial)).collect();
-        let is_answer = challenge::is_probably_answer(cx, self.login.transaction, text);
+        let is_answer = challenge::is_probably_answer(cx, user, self.login.transaction, text);
         password::verify_whole_input(cx, user, AmbiguousInput { text, formats: &formats, is_answer })
     }
 }

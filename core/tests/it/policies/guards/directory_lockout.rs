@@ -27,7 +27,7 @@ fn directory(password: &str, tokens: &[&str]) -> Site {
         match kind {
             "hotp" => site.enroll("H1", PIN, "hans", "r1"),
             "hotp8" => {
-                drop(site.init(&Init { otplen: Some(8), ..init_request("H8", PIN, "hans", "r1") }).unwrap())
+                drop(site.init(&Init { otplen: Some(8), ..init_request("H8", PIN, "hans", "r1") }).unwrap());
             }
             "push" => site.add_phone("r1"),
             _ => drop(site.init(&device(kind, kind, "r1")).unwrap()),
@@ -81,6 +81,61 @@ fn mistyped_otps_cause_no_failed_binds() {
                 assert_eq!(site.failures("H1"), 9, "{tokens:?}");
             }
         }
+    }
+}
+
+#[test]
+fn typos_that_look_like_a_new_password_never_add_up() {
+    let typos = ["7755224", "x755224", " 755224", "7", "75", "755", "75522x", "000000"];
+    for (password, action) in [
+        (PASSWORD, "otppin=password"),
+        (PASSWORD, "otppin=password, challenge_response=*"),
+        ("Summer2026", "otppin=password, challenge_response=*"),
+    ] {
+        for (first, second) in typos.into_iter().flat_map(|first| typos.map(|second| (first, second))) {
+            let mut site = directory(password, &["hotp"]);
+            site.attempts_until_challenged(password).unwrap();
+            site.policy(p(action)).state.questions.clear();
+            let mut bad_passwords = 0;
+            for typo in [first, second, first, first, second, second] {
+                site.assert_no_challenge(&request("hans", &[password, typo].concat()));
+                if site.password_checks() > 0 {
+                    bad_passwords = if site.failed_binds() == 0 { 0 } else { bad_passwords + 1 };
+                }
+                assert!(bad_passwords <= 1, "{password} {action}: {first:?}, {second:?}");
+            }
+            site.check("hans", &[password, O[0]].concat(), true);
+        }
+    }
+}
+
+#[test]
+fn extended_password_needs_a_second_attempt_only_after_a_typo() {
+    let mut site = directory("Summer", &["hotp"]);
+    site.check("hans", "Summer755224", true);
+    site.set_password("Summer1").check("hans", "Summer1287082", true).check("hans", "Summer1x359152", false);
+    site.set_password("Summer12").check("hans", "Summer12359152", false).check(
+        "hans",
+        "Summer12359152",
+        true,
+    );
+    site.check("hans", "Summer12x969429", false);
+    site.set_password("Summer123").check("hans", &static_challenge("Summer123", "969429"), true);
+}
+
+#[test]
+fn transaction_ids_do_not_hide_password_guesses_from_the_directory() {
+    for (tokens, guess) in [(&["email"][..], "wrong"), (&[], "wrong"), (&[], "abc123")] {
+        let mut site = directory(PASSWORD, tokens);
+        site.enroll("E1", PIN, "eva", "r1");
+        site.policy(p("passthru").named("passthru")).verdict("hans", PASSWORD);
+        let id = transaction(&site.verdict("eva", "pw-eva"));
+        site.state.questions.clear();
+        assert_eq!(
+            site.assert_no_challenge(&answer("hans", guess, &id)).failed_binds(),
+            1,
+            "{tokens:?} {guess}"
+        );
     }
 }
 

@@ -1,0 +1,105 @@
+//! Counts wrong OTPs in requests that also trigger a challenge or poll for a push. Neither is a failure by itself, but a
+//! right OTP would have been accepted, so a wrong one must count.
+
+use super::forward_target::{TargetUpdate, update_target};
+use super::push::is_unconfirmed_push;
+use super::{CheckResult, CheckedToken, Context, TokenChecker};
+use crate::audit::reason::FailureReason;
+use crate::decide::login::verdict::Verdict;
+use crate::decide::password::OtpFormat;
+use crate::decide::usage::lockout;
+use crate::decision::Stop;
+use crate::policy::value::OtpPinMode;
+use crate::record::{Key, Record};
+use crate::token::{LoginModes, ResponseMode};
+
+/// The maximum length of a word such as "OK", which users enter after confirming a push.
+const ACKNOWLEDGEMENT_CHARS_MAX: usize = 3;
+
+impl TokenChecker<'_> {
+    pub(super) fn ignores_pin(&self) -> bool {
+        self.pins.mode() == OtpPinMode::IgnorePin
+    }
+
+    /// Adjusts the results so that one token's challenge or push does not hide a wrong answer for another token.
+    pub(super) fn expose_wrong_answers(&self, candidates: &mut [CheckedToken]) {
+        let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
+        let is_answer = self.ignores_pin() && any(|result| matches!(result, CheckResult::WrongAnswer));
+        let is_poll = any(is_unconfirmed_push) && !any(|result| matches!(result, CheckResult::Unavailable));
+        // Anyone can make up a transaction ID. Only a pending push shows that the sender knows the PIN.
+        let may_guess_pin = !any(|result| matches!(result, CheckResult::Undecided(Some(_))))
+            && self.login.submitted.expose().chars().count() > ACKNOWLEDGEMENT_CHARS_MAX;
+        for candidate in candidates {
+            if is_answer && matches!(candidate.result, CheckResult::Challenged(None)) {
+                candidate.result = CheckResult::Invalid;
+            }
+            if is_poll
+                && matches!(candidate.result, CheckResult::Invalid)
+                && (may_guess_pin || self.is_guess(candidate))
+            {
+                candidate.result = CheckResult::WrongAnswer;
+            }
+        }
+    }
+
+    /// Returns the tokens for which a request that triggers a challenge is also a wrong OTP.
+    pub(super) fn guessed_tokens<'c>(
+        &mut self,
+        cx: &mut Context<'_>,
+        candidates: &'c [CheckedToken],
+    ) -> Result<Vec<&'c CheckedToken>, Stop> {
+        let is_verified_pin = !self.ignores_pin()
+            && candidates.iter().any(|candidate| matches!(candidate.result, CheckResult::Challenged(None)));
+        if is_verified_pin || self.find_replayed(cx, candidates)?.is_some() {
+            return Ok(Vec::new());
+        }
+        Ok(candidates.iter().filter(|candidate| self.is_guess(candidate)).collect())
+    }
+
+    /// Counts a failure against each guessed token, even if the challenge was refused.
+    pub(super) fn count_guesses(
+        &self,
+        cx: &mut Context<'_>,
+        guessed: &[&CheckedToken],
+        challenge: Result<Verdict, Stop>,
+    ) -> Result<Verdict, Stop> {
+        let verdict = match challenge {
+            // Passing the refusal on would roll back the fail counters.
+            Err(Stop::Refuse(refusal)) if !guessed.is_empty() => {
+                cx.discard_changes();
+                cx.note(&refusal.to_string());
+                cx.note_failure(FailureReason::WrongOtp);
+                Verdict::default()
+            }
+            result => result?,
+        };
+        for candidate in guessed {
+            let (user, serial) = (self.login.auth.user, &candidate.serial);
+            // Sending a code may have changed the record since the token was checked.
+            let mut usage = cx.view.usage(serial);
+            lockout::record_failure(cx, user, (serial, &candidate.token), &mut usage)?;
+            cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
+            update_target(cx, user, candidate, &TargetUpdate::Failed)?;
+            cx.note(&format!("token {serial}: the input counts as a wrong OTP"));
+        }
+        Ok(verdict)
+    }
+
+    /// Returns true if input of this form could have logged the user in with this token.
+    fn is_guess(&self, candidate: &CheckedToken) -> bool {
+        if matches!(candidate.result, CheckResult::Challenged(Some(_)) | CheckResult::Unavailable) {
+            return false;
+        }
+        let rules = candidate.otp_rules();
+        let profile = rules.profile();
+        if profile.modes == LoginModes::Challenge && profile.response_mode != ResponseMode::Anytime {
+            return matches!(candidate.result, CheckResult::WrongAnswer);
+        }
+        let token = candidate.target.as_ref().map_or(&candidate.token, |target| &target.token);
+        let split = rules.split(token, self.pins.mode(), self.prepend_pin, self.login.submitted.expose());
+        if split.pin_only {
+            return !split.pin.is_empty();
+        }
+        OtpFormat::of(token).is_some_and(|format| format.matches(rules.normalize_otp(split.otp).expose()))
+    }
+}
