@@ -16,6 +16,7 @@ import jsonschema
 import kubernetes_validate
 import yaml
 
+from kube import manual
 from lookups import Cluster
 from tools import require
 
@@ -265,6 +266,7 @@ def running(ready, replicas=3, pods=""):
     """Yields a StatefulSet and its pods. In `pods`, `1` means ready and `0` means not ready."""
     name = {"name": "otp", "namespace": "login"}
     found = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": name, "spec": {"replicas": replicas}}
+    found["spec"]["volumeClaimTemplates"] = [{"spec": {"resources": {"requests": {"storage": "8Gi"}}}}]
     yield found | {"status": {"replicas": replicas, "readyReplicas": ready} if ready else {"replicas": replicas}}
     for ordinal, state in enumerate(pods):
         conditions = [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": ["False", "True"][int(state)]}]
@@ -385,7 +387,7 @@ def check_scale_down():
         job = find(in_cluster(objects, *sets, upgrade=upgrade), "Job", "otp-scale-down")
         assert (job and job["metadata"]["annotations"]["helm.sh/hook"]) == events, f"{what}: {job}"
     refused = in_cluster([*running(0, 0), five])
-    assert "scale statefulset otp --replicas=5" in refused, refused
+    assert "--set replicas=5" in refused, refused
     assert not find(render(), "Job", "otp-scale-down"), "`kubectl apply` would run it"
     # The job reads the previous revision's configuration, if there is one.
     job = find(render(sets=["scaleDown.job=always"]), "Job", "otp-scale-down")["spec"]["template"]["spec"]
@@ -402,6 +404,63 @@ def check_scale_down():
     assert not secrets_of(early, set()) - {"otp", "otp-ca", "otp-admin"}, "the job has an unexpected dependency"
     policy = find(render(), "StatefulSet")["spec"]["persistentVolumeClaimRetentionPolicy"]
     assert policy == {"whenScaled": "Retain", "whenDeleted": "Retain"}
+
+
+def check_failing_scale_down():
+    """An upgrade that would fail after its job has removed nodes is rejected beforehand."""
+    replicas = {"f:spec": {"f:replicas": {}}}
+    helm4 = {"manager": "helm", "operation": "Apply", "fieldsV1": replicas}
+    scaled = {"manager": "kubectl", "operation": "Update", "subresource": "scale", "fieldsV1": replicas}
+    edited = scaled | {"fieldsV1": {"f:spec": {"f:template": {"f:spec": {"f:containers": {}}}}}}
+    restarted = scaled | {"fieldsV1": {"f:spec": {"f:template": {"f:metadata": {"f:annotations": {}}}}}}
+    conflict = None if helm("version", "--short")[1].startswith("v3") else "/metadata/managedFields/1"
+    for owners, setting, error in [
+        ([helm4, scaled], "replicas=1", conflict),
+        ([helm4, edited], "replicas=1", conflict),
+        ([helm4, scaled], "replicas=3", None),
+        ([helm4, restarted], "replicas=1", None),
+        ([helm4 | {"operation": "Update"}, scaled], "replicas=1", None),
+        ([helm4], "replicas=1,persistence.size=9Gi", "persistence"),
+        ([helm4], "replicas=1,persistence.size=8192Mi", None),
+        ([helm4], "replicas=1,persistence.storageClass=fast", "persistence"),
+        ([helm4], "replicas=1,persistence.enabled=false", "persistence"),
+    ]:
+        nodes = next(running(3))
+        nodes["metadata"]["managedFields"] = owners
+        found = in_cluster([nodes], setting)
+        assert error in found if error else isinstance(found, list), (owners, setting, found)
+
+
+def check_secrets():
+    """Generated Secrets cannot be overwritten, and existing ones are rendered unchanged."""
+    secrets = [item for item in render(sets=["backup.enabled=true"]) if item["kind"] == "Secret"]
+    assert [secret.get("immutable") for secret in secrets] == [True] * 3
+    for secret in secrets:
+        secret["metadata"]["namespace"] = "login"
+    admin = find(secrets, "Secret", "otp-admin")
+    released = admin | {"type": "kubernetes.io/basic-auth", "immutable": None}
+    assert admin["type"] != released["type"], "only the type protects a mutable Secret"
+    for existing, setting in [(secrets, "admin.user=other"), ([released], "admin.user=admin")]:
+        documents = in_cluster(existing, "backup.enabled=true", setting)
+        for secret in existing:
+            rendered = find(documents, "Secret", secret["metadata"]["name"])
+            assert all(rendered.get(key) == secret[key] for key in ("data", "type", "immutable")), secret["metadata"]
+
+
+def check_pods():
+    """Jobs retry connecting, nodes know the expected voters, and no port is declared twice."""
+    documents = render(sets=["backup.enabled=true", "scaleDown.job=always"])
+    for job in [
+        find(documents, "Pod", "otp-test"),
+        find(documents, "Job", "otp-scale-down")["spec"]["template"],
+        find(documents, "CronJob", "otp-backup")["spec"]["jobTemplate"]["spec"]["template"],
+    ]:
+        assert {"name": "TESSERA_CONNECT_RETRY", "value": "30"} in job["spec"]["containers"][0]["env"]
+    voters = find(documents, "ConfigMap")["data"]["voters"].split(",")
+    assert voters == [f"otp-{ordinal}.otp-nodes.login.svc.cluster.local:7580" for ordinal in range(3)]
+    pod = find(documents, "StatefulSet")["spec"]["template"]["spec"]
+    ports = [port["containerPort"] for each in pod["initContainers"] + pod["containers"] for port in each.get("ports", [])]
+    assert len(ports) == len(set(ports)), ports
 
 
 def check_restore():
@@ -480,7 +539,7 @@ def check_routes():
 
 def check_reused_values():
     """`helm upgrade --reuse-values` hides the defaults of new keys."""
-    new = ["ipv6", "radius", "rbac", "upgradeWhileDegraded", "ingress.snippets", "gateway.caConfigMap"]
+    new = ["ipv6", "zoneLabel", "radius", "rbac", "upgradeWhileDegraded", "ingress.snippets", "gateway.caConfigMap"]
     routes = ["gateway.enabled=true", "gateway.parentRefs[0].name=a", "ingress.enabled=true", "ingress.hosts[0]=b"]
     assert len(render(sets=routes)) == len(render(sets=[*routes, *(f"{key}=null" for key in new)]))
 
@@ -564,6 +623,10 @@ def main():
     check_founded()
     check_account()
     check_scale_down()
+    check_failing_scale_down()
+    check_secrets()
+    check_pods()
+    manual.check_coverage()
     check_restore()
     check_configuration()
     check_routes()

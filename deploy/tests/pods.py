@@ -5,9 +5,8 @@ Starts local processes with the commands, environment, mounts, user and privileg
 its own network namespace and a root file system with the contents of the container image. This script emulates the kubelet,
 the StatefulSet controller and the Service: init containers, probes, restarts, termination, endpoints and volumes.
 
-While clients log in continuously, the cluster grows from 3 to 5 nodes, loses a volume, shrinks to 3 and is upgraded. No
-login may fail. Before the first upgrade, all volumes are temporarily lost, which must not create a second cluster. Later,
-`kubectl scale` removes pods, which then return. Finally, a backup is restored into a new IPv6-only cluster.
+This is the quick check for CI; `./test kubernetes` covers the chart's operations on a real cluster. Three pods form a cluster
+although the first one crashes, and serve logins. A backup is then restored into an IPv6-only cluster, which grows and shrinks.
 
 Requires root, `ip`, `helm` and PyYAML. Everything runs in private namespaces and is removed on exit.
 """
@@ -82,11 +81,6 @@ class Chart:
     def marker(self):
         """Returns the data of the ConfigMap that marks the cluster as formed."""
         return self.others.get(f"{RELEASE}-founded", {}).get("data")
-
-    def create_marker(self):
-        """Creates the marker, as an upgrade does when it finds ready pods."""
-        marker = chart.find(chart.in_cluster(chart.running(3)), "ConfigMap", f"{RELEASE}-founded")
-        self.others[f"{RELEASE}-founded"] = marker
 
     def rules(self):
         """Returns the RBAC rules of the pods' service account."""
@@ -315,19 +309,12 @@ class Pod:
         finally:
             client.close()
 
-    def execute(self, command):
-        """Runs a command in the container, for the `preStop` hook."""
-        Container(self, {**self.container.spec, "command": command}, self.log).process.wait()
-
     def stop(self):
         """Stops the pod gracefully. Fails if the pod does not exit on its own."""
         self.terminating = True
         grace = self.spec["terminationGracePeriodSeconds"]
         begin = time.monotonic()
         process = self.container.process
-        hook = self.container.spec.get("lifecycle", {}).get("preStop")
-        if hook and process.poll() is None:
-            self.execute(hook["exec"]["command"])
         if process.poll() is None:
             process.send_signal(signal.SIGTERM)
         try:
@@ -444,33 +431,17 @@ class World:
                 raise pod.failure
         return all(self.pods[ordinal].ready for ordinal in ordinals)
 
-    def scale(self, replicas, event="pre-upgrade"):
-        """Emulates `helm upgrade --set replicas=…` or the equivalent rollback: runs the hooks, then resizes."""
+    def scale(self, replicas):
+        """Emulates `helm upgrade --set replicas=…`: runs the scale-down job if needed, then creates and deletes pods."""
         self.chart.update(f"replicas={replicas}")
-        self.hook(event)
-        self.resize(replicas)
-        wait_for(f"{replicas} pods to be ready", lambda: self.all_ready(range(replicas)))
-
-    def resize(self, replicas):
-        """Creates and deletes pods as the controller does, for example after `kubectl scale`."""
-        assert self.chart.nodes["podManagementPolicy"] == "Parallel"
+        if replicas < len(self.pods):
+            self.job(self.chart.objects["Job", f"{RELEASE}-scale-down"]["spec"]["template"]["spec"])
         for ordinal in range(replicas):
             if ordinal not in self.pods:
                 self.create(ordinal)
-        for ordinal in sorted(set(self.pods) - set(range(replicas)), reverse=True):
+        for ordinal in set(self.pods) - set(range(replicas)):
             self.delete(ordinal)
-            if self.chart.nodes["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete":
-                shutil.rmtree(self.claims.pop(ordinal))
-
-    def hook(self, event="pre-upgrade"):
-        """Runs the pre-upgrade or pre-rollback hooks: the cluster marker and the scale-down job."""
-        job = self.chart.objects["Job", f"{RELEASE}-scale-down"]
-        if not self.claims:
-            return
-        if self.endpoints() and "TESSERA_CLUSTER_JOIN" not in (self.chart.marker() or {}):
-            self.chart.create_marker()
-        assert event in job["metadata"]["annotations"]["helm.sh/hook"].split(",")
-        self.job(job["spec"]["template"]["spec"])
+        wait_for(f"{replicas} pods to be ready", lambda: self.all_ready(range(replicas)))
 
     def job(self, spec, more=(), volumes=None):
         """Runs a command to completion in a pod and returns its output."""
@@ -498,19 +469,6 @@ class World:
     def tessera(self, *arguments):
         """Runs an administrator's command in the pod of `helm test`."""
         return self.job(self.chart.objects["Pod", f"{RELEASE}-test"]["spec"], arguments)
-
-    def roll(self, *settings):
-        """Emulates a rolling upgrade to a new pod template, highest ordinal first."""
-        replicas = len(self.pods)
-        before = self.chart.nodes["template"]
-        self.chart.update(f"replicas={replicas}", *settings)
-        assert self.chart.nodes["template"] != before, "nothing to roll out"
-        self.hook()
-        for ordinal in sorted(self.pods, reverse=True):
-            self.delete(ordinal)
-            self.create(ordinal)
-            wait_for(f"pod {ordinal} to be ready again", lambda: self.all_ready(range(replicas)))
-            time.sleep(self.chart.nodes["minReadySeconds"])
 
     def serve(self):
         """Proxies each connection to the Service address to an endpoint, or refuses it if there is none."""
@@ -659,21 +617,6 @@ def backup(world):
     return names[-1]
 
 
-def check_kubectl_scale(world, load):
-    """Scales down with `kubectl scale`, which bypasses the cluster and loses quorum. An upgrade or rollback must bring all
-    nodes back, even though its job cannot reach any of them."""
-    before = members(world)
-    for replicas, event in [(1, "pre-upgrade"), (0, "pre-rollback")]:
-        world.resize(replicas)
-        wait_for("loss of quorum", lambda: not world.endpoints())
-        world.scale(3, event)
-        assert members(world) == before
-        load.begin()
-        load.more(5)
-        load.end()
-        load.report(f"scaled to {replicas} and back")
-
-
 def first_start(world):
     """The founding node dies after creating the marker, and resumes after a restart."""
     world.api.created = lambda: world.pods[0].container.process.kill()
@@ -682,28 +625,6 @@ def first_start(world):
     assert [pod.restarts for pod in world.pods.values()] == [1, 0, 0], "only the founding pod may restart"
     assert list(world.chart.marker()) == ["founder"] and world.api.answered.count(("create", 201)) == 1, world.api.answered
     assert not {status for _, status in world.api.answered} & {401, 403}, world.api.answered
-
-
-def check_volume_loss(world):
-    """All volumes are lost. No node creates an empty cluster that looks healthy."""
-    for ordinal in list(world.pods):
-        world.delete(ordinal, Pod.kill)
-    world.claims.clear()
-    assert world.chart.marker()
-    log = world.directory / f"{RELEASE}-0.log"
-    start = log.stat().st_size
-    world.resize(3)
-
-    def is_waiting():
-        found = [pod.container.spec["name"] for pod in world.pods.values() if pod.container]
-        assert set(found) <= {"provision"}, f"a second cluster was created: {found}"
-        output = log.read_bytes()[start:].decode(errors="replace").replace("\n", " ")
-        return len(found) == 3 and "a cluster already exists" in output and f"delete the ConfigMap {RELEASE}-founded" in output
-
-    wait_for("the first pod to report that it will not create a second cluster", is_waiting)
-    # Retries must not create one either. Without the marker, a cluster would form within four seconds.
-    time.sleep(8)
-    assert is_waiting()
 
 
 def restore_from_backup(world, name):
@@ -725,81 +646,29 @@ def restore_from_backup(world, name):
     world.chart.settings = [f"restore.{key}={value}" for key, value in restore.items()]
     world.scale(1)
     world.chart.settings = []
-    world.scale(3)
+    world.scale(2)
 
 
-def check_bootstrap(world):
-    """Tests the first start and the loss of all volumes before the first upgrade. Returns the members."""
+def quick_check(world):
     first_start(world)
-    first = members(world)
-    volumes = dict(world.claims)
-    check_volume_loss(world)
-    world.resize(0)
-    world.claims = volumes
-    world.resize(3)
-    wait_for("the volumes to be found again", lambda: world.all_ready(range(3)))
-    assert members(world) == first
-    assert first == {"otp-0": 1, "otp-1": first["otp-1"], "otp-2": first["otp-2"]} and len(first) == 3, first
-    return first
-
-
-def lifecycle(world):
-    first = check_bootstrap(world)
-    load = Load(world, 4)
+    assert sorted(members(world)) == ["otp-0", "otp-1", "otp-2"]
+    load = Load(world, 2)
     load.begin()
     load.more(10)
+    load.end()
     load.report("three nodes")
 
-    world.scale(5)
-    grown = members(world)
-    assert len(grown) == 5 and grown.items() >= first.items(), (first, grown)
-    load.report("grown to five")
-
-    # The founding node loses its disk. It must rejoin as a new node instead of forming a second cluster.
-    world.delete(0)
-    shutil.rmtree(world.claims.pop(0))
-    world.create(0)
-    wait_for("the pod with a new volume", lambda: world.all_ready(range(5)))
-    wait_for("the old node to be gone", lambda: len(members(world)) == 5)
-    healed = members(world)
-    assert healed["otp-0"] > max(grown.values()), f"an id was used again: {grown} {healed}"
-    load.report("a volume lost")
-
-    world.scale(3, "pre-rollback")
-    left = members(world)
-    assert left == {name: healed[name] for name in ["otp-0", "otp-1", "otp-2"]}, (healed, left)
-    assert all((world.claims[ordinal] / "data/removed").exists() for ordinal in (3, 4)), "volumes must be marked as removed"
-    load.report("shrunk to three")
-
-    # The volume still exists and belongs to a removed node.
-    world.scale(4)
-    again = members(world)
-    assert again["otp-3"] > max(healed.values()), f"an id was used again: {healed} {again}"
-    # `kubectl scale` leaves the node in the cluster, and the next upgrade removes it.
-    world.resize(3)
-    world.scale(3)
-    assert members(world) == left
-    load.report("grown with a reused volume, and shrunk")
-
-    world.roll("config.cluster.threads=3")
-    assert members(world) == left, "a restart must not change the members"
-    load.report("upgraded")
-    load.end()
-    load.report("at the end")
-    print(world.tessera("cluster", "compare").strip())
-
-    check_kubectl_scale(world, load)
-    name = backup(world)
-    check_volume_loss(world)
-    restore_from_backup(world, name)
+    restore_from_backup(world, backup(world))
     load.trust()
     for client in load.clients:
         # The restore advanced the counters by this much.
         client.counter += 100
     load.begin()
-    load.more(20)
+    load.more(10)
     load.end()
     load.report("a new cluster from the backup")
+    world.scale(1)
+    assert members(world) == {"otp-0": 1}
 
 
 def run_isolated(script, scenario):
@@ -827,4 +696,4 @@ def run_isolated(script, scenario):
 
 
 if __name__ == "__main__":
-    run_isolated(__file__, lifecycle)
+    run_isolated(__file__, quick_check)

@@ -35,9 +35,10 @@ keys:
     issuerRef: {}
 
 admin:
-  # -- Login name of the initial administrator. The chart's jobs also use this account.
+  # -- Login name of the initial administrator. The chart's jobs also use this account. Set it before the first install.
   user: admin
-  # -- Existing Secret with `username` and `password`. If empty, the chart generates one with a random password.
+  # -- Existing Secret with `username` and `password`. If empty, the chart generates an immutable one with a random
+  # password. Always set this for GitOps.
   existingSecret: ""
 
 http:
@@ -128,6 +129,8 @@ persistence:
 antiAffinity: hard
 # -- Topology key for spreading pods across zones. Leave empty to disable spreading.
 spreadOver: topology.kubernetes.io/zone
+# -- Pod label that holds the node's zone, such as `topology.kubernetes.io/zone`; see docs/kubernetes.md.
+zoneLabel: ""
 # -- Node selector for the pods.
 nodeSelector: {}
 # -- Tolerations for the pods.
@@ -142,7 +145,7 @@ resources:
 
 scaleDown:
   # -- When an upgrade runs the job that removes nodes from the cluster before their pods are deleted: `auto` (when
-  # `replicas` decreases), `always` (for GitOps, which cannot detect that), or `never`. Rollbacks also run the job, unless
+  # `replicas` decreases), `always` (for Argo CD, which cannot detect that), or `never`. Rollbacks also run the job, unless
   # this is `never`.
   job: auto
 
@@ -169,6 +172,7 @@ backup:
   # -- Number of backups to keep.
   keep: 14
   # -- Existing Secret with `backup.key`. If empty, the chart generates one; keep a copy of it outside the cluster.
+  # Always set this for GitOps.
   existingSecret: ""
   # -- Existing PersistentVolumeClaim for backups. If empty, the chart creates one.
   existingClaim: ""

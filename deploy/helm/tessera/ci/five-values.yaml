@@ -1,5 +1,6 @@
 # Five nodes on fast local disks, spread across zones.
 replicas: 5
+zoneLabel: topology.kubernetes.io/zone
 persistence: { storageClass: local-nvme, size: 50Gi }
 config:
   cluster: { timing: wan, threads: 4, snapshot_log_mib: 256 }

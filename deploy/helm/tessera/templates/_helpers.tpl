@@ -208,6 +208,8 @@ containers:
       {{- concat (list "/usr/bin/tessera") .command (list "--ca" "/run/secrets/ca/ca.pem") | toYaml | nindent 6 }}
     env:
       {{- include "tessera.clientEnv" .root | nindent 6 }}
+      # A network policy engine may take a while to admit a new pod.
+      - { name: TESSERA_CONNECT_RETRY, value: "30" }
     securityContext:
       {{- include "tessera.containerSecurity" .root | nindent 6 }}
     resources:

@@ -119,8 +119,6 @@ spec:
         requests: { cpu: 50m, memory: 64Mi }
         limits: { memory: 256Mi }
         {{- end }}
-      ports:
-        - { name: looking, containerPort: 7580 }
       volumeMounts:
         - { name: data, mountPath: /var/lib/tessera }
         - { name: config, mountPath: /etc/tessera, readOnly: true }
@@ -147,6 +145,12 @@ spec:
           valueFrom: { secretKeyRef: { name: {{ include "tessera.keysSecret" . }}, key: cluster-id } }
         - name: TESSERA_CLUSTER_ADVERTISE
           value: $(POD_NAME).{{ $name }}-nodes.{{ include "tessera.domain" . }}:7580
+        - name: TESSERA_CLUSTER_VOTERS_FILE
+          value: /etc/tessera/voters
+        {{- with .Values.zoneLabel }}
+        - name: TESSERA_NODE_ZONE
+          valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } }
+        {{- end }}
         # The initial administrator, created together with the cluster.
         - name: TESSERA_ADMIN_USER
           valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: username } }

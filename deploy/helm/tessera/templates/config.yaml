@@ -7,6 +7,8 @@ metadata:
 data:
   node.toml: |
     {{- include "tessera.config" (dict "root" . "join" (splitList "," (include "tessera.peers" .))) | trim | nindent 4 }}
+  # Running nodes reread this list, so that the leader can remove voters whose pods were scaled away without the job.
+  voters: {{ include "tessera.peers" . | quote }}
 {{- with .Values.files }}
 ---
 apiVersion: v1

@@ -7,11 +7,18 @@ responds, the job itself decides what to do from the previous configuration, whi
 {{- $job := .Values.scaleDown.job -}}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
 {{- /* Include the previous revision's nodes: `kubectl scale` leaves them in the cluster. */ -}}
-{{- $last := dig "data" "node.toml" "" (lookup "v1" "ConfigMap" .Release.Namespace $name) -}}
+{{- $config := lookup "v1" "ConfigMap" .Release.Namespace $name -}}
+{{- $last := dig "data" "node.toml" "" $config -}}
 {{- $nodes := max (dig "spec" "replicas" 0 $running) (len (regexFindAll (printf "%s-nodes[.]" $name) $last -1)) -}}
 {{- $fewer := and $running (gt (int $nodes) (int .Values.replicas)) -}}
 {{- if and $fewer (ne $job "never") (eq (int (dig "spec" "replicas" 0 $running)) 0) -}}
-{{- fail (printf "%s is scaled to 0 but its cluster still has %d members, and any that do not return would keep counting towards the quorum. Run `kubectl -n %s scale statefulset %s --replicas=%d` and upgrade once the pods are ready, or set scaleDown.job=never" $name (int $nodes) .Release.Namespace $name (int $nodes)) -}}
+{{- fail (printf "%s is scaled to 0 but its cluster still has %d members, and any that do not return would keep counting towards the quorum. Upgrade with `--set replicas=%d --wait` first, or set scaleDown.job=never" $name (int $nodes) (int $nodes)) -}}
+{{- end -}}
+{{- if and $fewer (ne $job "never") -}}
+{{- include "tessera.checkVolumes" (dict "persistence" .Values.persistence "running" $running) -}}
+{{- if not (hasPrefix "3." (trimPrefix "v" .Capabilities.HelmVersion.Version)) -}}
+{{- range list $running $config }}{{ include "tessera.checkFieldOwners" . }}{{ end -}}
+{{- end -}}
 {{- end -}}
 {{- $events := list -}}
 {{- if or (eq $job "always") (and $fewer (eq $job "auto")) }}{{ $events = append $events "pre-upgrade" }}{{ end -}}

@@ -1,6 +1,6 @@
 {{- /*
 Generated once; `lookup` finds the Secrets again on upgrade. Without cluster access (`helm template`, GitOps) new ones would
-be rendered, so `immutable` stops Kubernetes from replacing the cluster key, without which all data is unusable.
+be rendered, so `immutable` stops Kubernetes from replacing the keys and the password that are in use.
 */ -}}
 {{- $labels := include "tessera.labels" . -}}
 {{- if not .Values.keys.existingSecret }}
@@ -24,6 +24,7 @@ metadata:
     {{- $labels | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false
 immutable: true
 type: Opaque
 data:
@@ -43,7 +44,12 @@ data:
 {{- end }}
 {{- if not .Values.admin.existingSecret }}
 {{- $name := include "tessera.adminSecret" . }}
-{{- $data := (lookup "v1" "Secret" .Release.Namespace $name).data }}
+{{- /*
+Chart 0.2.0 created a mutable Secret of type basic-auth. It stays mutable, or a rollback would fail. A generated password
+cannot overwrite it either, because that comes with a different type, and a Secret's type cannot change.
+*/}}
+{{- $secret := lookup "v1" "Secret" .Release.Namespace $name | default (dict "type" "Opaque" "immutable" true) }}
+{{- $user := b64enc .Values.admin.user }}
 ---
 apiVersion: v1
 kind: Secret
@@ -53,10 +59,15 @@ metadata:
     {{- $labels | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
-type: kubernetes.io/basic-auth
+    argocd.argoproj.io/sync-options: Prune=false
+{{- if $secret.immutable }}
+{{- $user = dig "data" "username" $user $secret }}
+immutable: true
+{{- end }}
+type: {{ $secret.type }}
 data:
-  username: {{ b64enc .Values.admin.user }}
-  password: {{ default (b64enc (randAlphaNum 24)) $data.password }}
+  username: {{ $user }}
+  password: {{ dig "data" "password" (b64enc (randAlphaNum 24)) $secret }}
 {{- end }}
 {{- if and .Values.backup.enabled (not .Values.backup.existingSecret) }}
 {{- $name := include "tessera.backupSecret" . }}
@@ -71,6 +82,7 @@ metadata:
     {{- $labels | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false
 immutable: true
 type: Opaque
 data:

@@ -1,0 +1,247 @@
+"""The scenarios of `./test kubernetes`. Each gets a release that is not installed yet."""
+
+import json
+import re
+import threading
+
+from kube import faults, manual
+from kube.release import is_ready, wait_for
+
+REPOSITORY = "registry.example.com/tessera"
+# The manual forwards a fixed port.
+FORWARDED_PORT = threading.Lock()
+
+
+def install(release):
+    release.set_values(zoneLabel="topology.kubernetes.io/zone", radius={"enabled": True, "type": "ClusterIP"})
+    voters = release.install()
+    with FORWARDED_PORT:
+        table = release.follow("connect")
+    assert "NAME" in table and set(voters) <= set(table.split()), table
+    release.sign_in()
+    zones = {name: pod["spec"]["nodeName"].replace("node", "zone") for name, pod in release.pods().items()}
+    assert {node["name"]: node["zone"] for node in release.status()["nodes"]} == zones
+    check_radius(release)
+
+    pods = release.pod_ids()
+    with release.logins("secrets rendered again, and larger volumes"):
+        check_generated_secrets(release)
+        release.follow("resize")
+    assert release.pod_ids() == pods, "pods were restarted"
+
+    release.follow("stop")
+    release.wait_for_pods(0)
+    assert "--set replicas=3" in release.upgrade("--set replicas=1", fails=True)
+    release.follow("start")
+    assert release.wait_for_voters(3) == voters
+    release.check_tokens()
+
+    release.shell("helm uninstall otp -n login")
+    release.wait_for_pods(0)
+    release.follow("install")
+    assert release.wait_for_voters(3) == voters
+    release.check_tokens()
+
+    with release.logins("password change"):
+        release.follow("password")
+        release.admin_secret = "otp-credentials"
+        release.sign_in()
+        release.shell("helm test otp -n login")
+
+
+def check_radius(release):
+    secret = release.shell("tessera radius client add vpn --address 10.0.0.0/8 --realm office").split()[-1]
+    request = f'User-Name=alice,User-Password="{release.users[0].next_password()}",Message-Authenticator=0x00'
+    server = f"otp-radius.{release.namespace}.svc.cluster.local"
+    assert "Access-Accept" in release.shell(f"echo '{request}' | radclient -r 20 {server} auth {secret}")
+
+
+def check_generated_secrets(release):
+    """Kubernetes rejects every Secret that is rendered again without cluster access."""
+    secrets = release.secrets()
+    render = "helm template otp deploy/helm/tessera -n login -f values.yaml --show-only templates/secrets.yaml"
+    assert "immutable" in release.shell(f"{render} | kubectl -n login apply -f -", fails=True)
+    assert release.secrets() == secrets
+
+
+def image_tags(release):
+    return {pod["spec"]["containers"][0]["image"].split(":")[-1] for pod in release.pods().values()}
+
+
+def upgrade(release):
+    voters, secrets = release.install(), release.secrets()
+    with release.logins("upgrade"), release.quiet_logs():
+        release.follow("upgrade", version="next")
+        assert image_tags(release) == {"next"} and release.wait_for_voters(3) == voters
+    with release.logins("rollback"), release.quiet_logs():
+        release.follow("rollback")
+        assert image_tags(release) == {"0.2.0"} and release.wait_for_voters(3) == voters
+    with release.logins("invalid configuration and rollback"):
+        release.upgrade("--set config.http.no_such_key=1 --wait --timeout 20s", fails=True)
+        wait_for("the pod's error", lambda: "no_such_key" in release.kubectl("logs otp-2 -c provision", fails=None))
+        release.follow("rollback")
+        assert release.wait_for_voters(3) == voters
+    assert release.secrets() == secrets
+
+
+def previous(release):
+    release.use_checkout(release.options.previous_source)
+    release.set_values(image={"repository": REPOSITORY, "tag": "previous"})
+    voters, secrets, level = release.install(), release.secrets(), release.status()["format_level"]
+    release.use_checkout(manual.ROOT)
+    check_generated_secrets(release)
+    with release.logins("upgrade from the previous release"), release.recorded_logs():
+        release.follow("upgrade", version="next")
+        assert image_tags(release) == {"next"} and release.wait_for_voters(3) == voters
+        wait_for("a higher format level", lambda: release.status()["format_level"] > level)
+        release.shell("helm test otp -n login")
+    assert release.secrets() == secrets
+
+
+def scaling(release):
+    voters, pods = release.install(), release.pod_ids()
+    with release.logins("3 to 5, and a rollback to 3"):
+        release.follow("scale-up")
+        grown = release.wait_for_voters(5)
+        release.follow("rollback")
+        assert release.wait_for_voters(3) == voters
+    with release.logins("3 to 5 on used volumes, an interrupted scale-down, and 5 to 3"):
+        release.follow("scale-up")
+        assert release.wait_for_voters(5)["otp-3"] > max(grown.values()), "a node ID was reused"
+        interrupt_scale_down(release)
+        release.follow("rejoin")
+        release.wait_for_voters(5)
+        release.follow("scale-down")
+        assert release.wait_for_voters(3) == voters
+    assert release.pod_ids() == pods, "pods were restarted"
+    with release.logins("kubectl scale, rejected scale-downs, and 3 to 1"):
+        for replicas in (2, 3):
+            release.kubectl(f"scale statefulset otp --replicas={replicas}")
+            release.wait_for_pods(replicas)
+        assert "no nodes removed" in release.upgrade("--set replicas=1,persistence.size=9Gi", fails=True)
+        if release.helm == 4:
+            error = release.upgrade("--set replicas=1", fails=True)
+            release.shell(re.search("`(kubectl .*)`", error)[1])
+        assert release.wait_for_voters(3) == voters
+        release.upgrade("--set replicas=1 --wait")
+        assert release.wait_for_voters(1) == {"otp-0": voters["otp-0"]}
+
+
+def interrupt_scale_down(release):
+    """Runs only the job, as if Helm had been killed after it."""
+    render = "helm template otp deploy/helm/tessera -n login -f values.yaml --set scaleDown.job=always"
+    release.shell(f"{render} --show-only templates/scale-down.yaml | kubectl -n login create -f -")
+    release.kubectl("wait job/otp-scale-down --for=condition=Complete --timeout=5m")
+    assert len(release.status()["nodes"]) == 3
+    wait_for("the removed nodes to be unready", lambda: sum(map(is_ready, release.pods().values())) == 3)
+    wait_for("a warning about the missing voters", lambda: "otp-4" in str(release.status()["warnings"]))
+
+
+def backup(release):
+    release.install()
+    with release.logins("helm test and backup with a late network"):
+        faults.with_late_network(release, lambda: release.shell("helm test otp -n login"))
+        faults.with_late_network(release, lambda: release.follow("backup"))
+    assert not release.get("job otp-first-backup")["status"].get("failed")
+    # Without logins, so that the counters in this backup are known.
+    release.kubectl("create job last-backup --from=cronjob/otp-backup")
+    release.kubectl("wait job/last-backup --for=condition=Complete --timeout=5m")
+    name = max(re.findall(r"tessera-\w+\.backup", release.follow("list-backups")))
+    assert name in release.kubectl("logs job/last-backup")
+    release.follow("stop")
+    release.follow("restore", backup=name)
+    release.name = "otp2"
+    release.sign_in()
+    release.wait_for_voters(3)
+    for user in release.users:
+        user.counter += 5
+    release.check_tokens()
+
+
+def gitops(release):
+    release.set_values(rbac={"create": False})
+    release.follow("own-secrets")
+    secrets = release.secrets()
+    release.follow("apply")
+    release.follow("marker")
+    voters, pods = release.enroll(), release.pod_ids()
+    for with_job in (True, False):
+        with release.logins(f"3 to 5 to 3 {'with' if with_job else 'without'} the job"):
+            release.set_values(replicas=5)
+            release.follow("apply")
+            release.wait_for_voters(5)
+            release.set_values(replicas=3)
+            if with_job:
+                release.follow("apply-job")
+                assert len(release.status()["nodes"]) == 3
+            release.follow("apply")
+            assert release.wait_for_voters(3) == voters
+    assert release.secrets() == secrets and release.pod_ids() == pods
+    with release.logins("a pod deleted afterwards"):
+        release.kubectl("delete pod otp-1")
+        assert release.wait_for_voters(3) == voters
+
+
+def volumes(release):
+    release.set_values(backup={"enabled": True})
+    release.kubectl("create namespace login")
+    release.follow("apply")
+    check_generated_secrets(release)
+    voters, leader = release.enroll(), release.leader()
+    with release.logins("the leader's pod deleted, with stale DNS"), release.quiet_logs(), faults.stale_dns(release, leader):
+        release.kubectl(f"delete pod {leader}")
+        assert release.wait_for_voters(3) == voters
+    with release.logins("a volume replaced"):
+        release.follow("replace-volume")
+        assert release.wait_for_voters(3)["otp-0"] > max(voters.values()), "a node ID was reused"
+
+    release.follow("stop")
+    release.kubectl("delete pvc data-otp-0 data-otp-1 data-otp-2")
+    release.kubectl("scale statefulset otp --replicas=3")
+    wait_for(
+        "the first pod to find the marker",
+        lambda: "a cluster already exists" in release.kubectl("logs otp-0 -c provision", fails=None),
+    )
+    assert {pod["status"]["phase"] for pod in release.pods().values()} == {"Pending"}
+    release.follow("start-over")
+    release.wait_for_pods(3)
+    assert release.enroll()["otp-0"] == 1
+
+
+def evict(release, pod, **options):
+    body = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}})
+    path = f"/api/v1/namespaces/{release.namespace}/pods/{pod}/eviction"
+    return release.shell(f"echo '{body}' | kubectl create --raw {path} -f -", **options)
+
+
+def hosts(release):
+    release.kubectl(f"cordon {faults.CLIENT_HOST}")
+    voters = release.install()
+    with release.logins("eviction and drain"), release.quiet_logs():
+        evict(release, "otp-1")
+        assert "disruption budget" in evict(release, "otp-2", fails=True)
+        release.wait_for_voters(3)
+        host = release.pods()[release.leader()]["spec"]["nodeName"]
+        release.follow("drain", host=host)
+        assert release.wait_for_voters(3) == voters
+        release.kubectl(f"uncordon {host}")
+
+    leader = release.leader()
+    host = release.pods()[leader]["spec"]["nodeName"]
+    for user in release.users:
+        user.retry_connecting = True
+    # Each user may lose the request on a connection that was open to the dead pod.
+    with release.logins("power loss on the leader's host", failures_per_user=1):
+        release.wait_for_logins()
+        faults.power_off(release, host)
+        wait_for("Kubernetes to notice", lambda: not is_ready(release.pods()[leader]))
+        release.wait_for_logins()
+        release.follow("out-of-service", host=host)
+        assert release.wait_for_voters(3) == voters
+
+
+# Scenarios with their Helm versions, longest first.
+PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install, backup, previous) for helm in (4, 3)]
+PARALLEL.insert(4, (volumes, 4))
+# This scenario leaves a host dead.
+LAST = (hosts, 4)
