@@ -95,6 +95,8 @@ pub enum Key {
     SignedOut(Arc<str>),
     /// Hints about a user's directory password, keyed by [`Owner::key_text`]. Requires format level 5.
     PasswordHint(Arc<str>),
+    /// When a backup was last verified. Requires format level 5.
+    LastBackup,
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -129,6 +131,7 @@ pub enum Record {
     PasswordHint(Arc<PasswordHintV1>),
     /// Requires format level 5.
     RadiusClientV2(Arc<RadiusClientV2>),
+    LastBackup(UnixMillis),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -209,6 +212,7 @@ impl Record {
                 | Self::Quota(_)
                 | Self::PasswordHint(_)
                 | Self::SignedOut(_)
+                | Self::LastBackup(_)
                 | Self::Upgrades(_),
                 _,
             ) => Vec::new(),
@@ -245,6 +249,7 @@ impl Record {
             | Self::ReportFloors(_)
             | Self::RadiusClient(_)
             | Self::RadiusClientV2(_)
+            | Self::LastBackup(_)
             | Self::Upgrades(_) => None,
         }
     }

@@ -80,6 +80,7 @@ impl Record {
                 | Self::CachedLogin(_)
                 | Self::ChallengeOrigin(_)
                 | Self::Quota(_)
+                | Self::LastBackup(_)
                 | Self::PasswordHint(_)
                 | Self::SignedOut(_)
                 | Self::Upgrades(_),
@@ -124,6 +125,7 @@ impl Record {
             | Self::CachedLogin(_)
             | Self::ChallengeOrigin(_)
             | Self::Quota(_)
+            | Self::LastBackup(_)
             | Self::PasswordHint(_)
             | Self::SignedOut(_)
             | Self::Upgrades(_) => None,

@@ -133,6 +133,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::RadiusClientV2(_)
         | Record::CachedLogin(_)
         | Record::Quota(_)
+        | Record::LastBackup(_)
         | Record::PasswordHint(_)
         | Record::SignedOut(_) => {}
     }

@@ -12,6 +12,22 @@ groups:
         annotations:
           summary: "Tessera node {{ $labels.instance }} is unreachable"
           description: "The node is down or its /metrics cannot be scraped. The cluster can tolerate one failure fewer."
+      - alert: TesseraVoterUnreachable
+        expr: min by (job, cluster, namespace, service) (tessera_cluster_unreachable_voters) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Unreachable voters that still count towards the quorum: {{ $value }}"
+          description: "Find them with tessera cluster status. Restart them, or run tessera cluster remove if they are gone for good."
+      - alert: TesseraVoterMissing
+        expr: max by (job, cluster, namespace, service) (tessera_cluster_missing_voters) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Declared nodes that are not voters: {{ $value }}"
+          description: "A node in cluster.voters_file never joined or was removed. tessera cluster status shows its address."
       - alert: TesseraNoMajority
         expr: sum by (job, cluster, namespace, service) (up{job="tessera"}) <= count by (job, cluster, namespace, service) (up{job="tessera"}) / 2
         for: 30s
@@ -141,6 +157,22 @@ groups:
         annotations:
           summary: "A certificate on {{ $labels.instance }} expires in {{ $value }} days"
           description: "Issue a new certificate with tessera cert node."
+      - alert: TesseraBackupTooOld
+        expr: time() - max by (job, cluster, namespace, service) (tessera_backup_verified_timestamp_seconds > 0) > 36 * 3600
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last verified backup is more than 36 hours old"
+          description: "Check journalctl -u tessera-backup, or the log of the backup job on Kubernetes."
+      - alert: TesseraBackupMissing
+        expr: max by (job, cluster, namespace, service) (tessera_backup_verified_timestamp_seconds) == 0
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster has no verified backup"
+          description: "Run tessera backup enable, or set backup.enabled in the Helm chart."
       - alert: TesseraConnectorUnavailable
         expr: sum without (result) (rate(tessera_connector_questions_total{result!="answered"}[5m])) > 0
         for: 5m

@@ -38,6 +38,8 @@ HEALTHY = {
     'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="1"}': RISING,
     'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="+Inf"}': RISING,
     "tessera_raft_refused_total": ZERO,
+    "tessera_cluster_unreachable_voters": ZERO,
+    "tessera_cluster_missing_voters": ZERO,
     "tessera_raft_diverged_nodes": ZERO,
     "tessera_raft_history_contradictions_total": ZERO,
     "tessera_raft_history_rows": "{age}+10x{count}",
@@ -58,18 +60,21 @@ HEALTHY = {
     'tessera_otp_results_total{result="rejected",type="any"}': "0+100x{count}",
     "tessera_node_disk_free_bytes": "6000000000x{count}",
     "tessera_node_disk_bytes": "8000000000x{count}",
+    "tessera_backup_verified_timestamp_seconds": "1+240x{count}",
     "tessera_cluster_time_ahead_seconds": ZERO,
 }
 ALL = (0, 1, 2)
 ABSENT = "_x{count}"
 DOWN = dict.fromkeys((metric for metric in HEALTHY if metric.startswith("tessera_")), ABSENT) | {"up": ZERO}
-# Name, affected nodes, metric overrides (by prefix) and expected alerts. The alert with a one-day delay must come last.
+# Name, affected nodes, metric overrides (by prefix) and expected alerts.
 CASES = [
     ("a node is down", (2,), DOWN, {"TesseraNodeDown"}),
     ("the leader is down and no other is elected", (0,), DOWN, {"TesseraNodeDown", "TesseraNoLeader"}),
     ("two nodes are down", (1, 2), DOWN, {"TesseraNodeDown", "TesseraNoMajority"}),
     ("all nodes are down", ALL, DOWN, {"TesseraNodeDown", "TesseraNoMajority"}),
     ("there are no pods", ALL, dict.fromkeys(HEALTHY, ABSENT), {"TesseraGone"}),
+    ("the pod of a voter is gone", ALL, {"tessera_cluster_unreachable_voters": "1x{count}"}, {"TesseraVoterUnreachable"}),
+    ("a declared node is not a voter", ALL, {"tessera_cluster_missing_voters": "1x{count}"}, {"TesseraVoterMissing"}),
     ("a node is cut off", (1,), {"tessera_raft_quorum": ZERO}, {"TesseraNoQuorum"}),
     ("there is no leader", ALL, {"tessera_raft_leader": ZERO}, {"TesseraNoLeader"}),
     (
@@ -91,6 +96,7 @@ CASES = [
     ("a clock is slow", (1,), {"tessera_node_clock_offset_seconds": "3x{count}"}, {"TesseraClockOff"}),
     ("a clock is fast", (1,), {"tessera_node_clock_offset_seconds": "-3x{count}"}, {"TesseraClockOff"}),
     ("a node is behind", (1,), {"tessera_raft_applied_index": "5x{count}"}, {"TesseraNodeBehind"}),
+    ("a new cluster has no backup yet", ALL, {"tessera_backup": ZERO}, set()),
     ("a slow disk", (1,), {'tessera_raft_sync_seconds_bucket{le="0.1"}': "0+900x{count}"}, {"TesseraSlowDisk"}),
     ("a certificate expires soon", (1,), {"tessera_node_certificate_days": "20x{count}"}, {"TesseraCertificateEnds"}),
     (
@@ -104,6 +110,12 @@ CASES = [
     ("OTP guessing", ALL, {'tessera_otp_results_total{result="rejected"': "0+3000x{count}"}, {"TesseraManyRejectedLogins"}),
     ("a disk is nearly full", (1,), {"tessera_node_disk_free_bytes": "1000000000x{count}"}, {"TesseraDiskFull"}),
     ("cluster time is a day ahead", ALL, {"tessera_cluster_time_ahead_seconds": "86400x{count}"}, {"TesseraTimeAhead"}),
+]
+# These cases are evaluated after 37 hours.
+SLOW_CASES = [
+    ("backups have stopped", ALL, {"tessera_backup": "1x{count}"}, {"TesseraBackupTooOld"}),
+    ("the last backup is 35 hours old", ALL, {"tessera_backup": "7200x{count}"}, set()),
+    ("there has never been a backup", ALL, {"tessera_backup": ZERO}, {"TesseraBackupMissing"}),
     ("an upgrade is not complete", (1,), {"tessera_raft_supported_format_level": "9x{count}"}, {"TesseraMixedVersions"}),
 ]
 
@@ -164,14 +176,13 @@ def main():
     require("helm", "promtool")
     found = rules()
     names = {rule["alert"] for group in found["groups"] for rule in group["rules"]}
-    covered = set().union(*(alerts for *_, alerts in CASES))
+    covered = set().union(*(alerts for *_, alerts in CASES + SLOW_CASES))
     assert names == covered, f"alerts and test cases do not match: {names ^ covered}"
-    day = CASES[-1]
     tests = [rule_test("all is well", "", (), {}, set())]
-    tests += [rule_test(name, "login", *rest) for name, *rest in CASES[:-1]]
+    tests += [rule_test(name, "login", *rest) for name, *rest in CASES]
     tests += [rule_test(f"{name}, without Kubernetes", "", *rest) for name, *rest in CASES[:4]]
-    # Use a longer interval, or this case would take longer than all the others.
-    slow = [rule_test(day[0], "login", *day[1:], interval=240, count=375)]
+    # Use a longer interval, or these cases would take longer than all the others.
+    slow = [rule_test(name, "login", *rest, interval=240, count=555) for name, *rest in SLOW_CASES]
     with tempfile.TemporaryDirectory(prefix="tessera-alerts-") as directory:
         (Path(directory) / "rules.yml").write_text(yaml.safe_dump(found))
         for interval, cases in (("15s", tests), ("240s", slow)):

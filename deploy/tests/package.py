@@ -11,6 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from package_backup import check_backups, check_purged
 from tools import require
 
 REPOSITORY = Path(__file__).resolve().parent.parent.parent
@@ -107,30 +108,34 @@ def check_installed(package, root):
     inside(
         "cd /etc/tessera; id=7c9e6679-7425-40de-944b-e07fc1f90ae7; tessera key new cluster.key; "
         "tessera cert ca --cluster-id $id --out ca.pem --key-out /root/ca-key.pem; "
-        "tessera cert node --cluster-id $id --node-id 1 --host otp1 --ca ca.pem --ca-key /root/ca-key.pem --out node.pem "
+        "tessera cert node --cluster-id $id --node-id 1 --host 127.0.0.1 --ca ca.pem --ca-key /root/ca-key.pem --out node.pem "
         "--key-out node-key.pem; cp node.pem https.pem; cp node-key.pem https-key.pem; chgrp tessera *; chmod 640 *"
     )
     checked = inside(
         "setpriv --reuid tessera --regid tessera --clear-groups tessera server --config /etc/tessera/node.toml --check-config"
     )
     assert "node 1 of cluster" in checked, checked
+    check_backups(root)
     inside("dpkg --purge tessera")
+    check_purged(root)
     assert (root / "etc/tessera/cluster.key").exists(), "the cluster key was removed with the package"
 
 
 def main():
     program = Path(sys.argv[1] if len(sys.argv) > 1 else REPOSITORY / "target/debug/tessera").resolve()
     if "TESSERA_PACKAGE_INSIDE" not in os.environ:
-        require("cargo-deb", "dpkg-shlibdeps", "lintian", "man", "systemd-analyze", "unshare")
+        require("cargo-deb", "dpkg-shlibdeps", "lintian", "man", "systemd-analyze", "unshare", "ip")
         run(REPOSITORY / "deploy/debian/build", program, "--fast")
         environment = {**os.environ, "TESSERA_PACKAGE_INSIDE": "1"}
-        # Private mounts, which disappear afterwards.
-        command = ["unshare", "--mount", sys.executable, __file__, program]
+        # Private mounts and a private network, which disappear afterwards.
+        command = ["unshare", "--mount", "--net", sys.executable, __file__, program]
         sys.exit(subprocess.run(command, env=environment, check=False).returncode)
+    run("ip", "link", "set", "lo", "up")
     package = max((REPOSITORY / "target/debian").glob("tessera_*.deb"), key=lambda path: path.stat().st_mtime)
     unit = REPOSITORY / "deploy/systemd/tessera.service"
     exposure = run("systemd-analyze", "security", "--offline=true", "--threshold=19", unit).splitlines()[-1]
     print(exposure.strip())
+    run("systemd-analyze", "security", "--offline=true", "--threshold=19", unit.with_name("tessera-backup.service"))
     check_stop_timeout(unit)
     check_content(package)
     check_lint(package)

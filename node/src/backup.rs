@@ -81,7 +81,13 @@ fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> BackupEr
 }
 
 fn container_error(path: &Path) -> impl Fn(ContainerError) -> BackupError {
-    move |problem| BackupError::Container { path: path.to_owned(), problem }
+    move |problem| {
+        let path = path.to_owned();
+        if let ContainerError::Io { action, source } = problem {
+            return BackupError::Io { action, path, source };
+        }
+        BackupError::Container { path, problem }
+    }
 }
 
 /// Converts an archive error, unwrapping container errors that arrive as read errors.

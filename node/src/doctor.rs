@@ -1,5 +1,6 @@
 //! Collects the input for the `tessera doctor` checks. The rules themselves are in `core`.
 
+use tessera_core::decide::cluster::backup_audit::LastVerified;
 use tessera_core::decide::system::doctor::{
     CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_tokens,
 };
@@ -32,7 +33,13 @@ impl Node {
     async fn cluster_facts(&self) -> Result<ClusterFacts, RunError> {
         // The audit row of a very recent backup may not be written yet.
         self.store().wait_for_history().await.map_err(|_| RunError::Unavailable)?;
-        let (members, last_backup) = tokio::join!(self.members(), self.last_backup());
+        let last_verified = LastVerified::of(&*self.store().view());
+        let last_backup = match last_verified {
+            LastVerified::At(at) => Some(at),
+            LastVerified::Never => None,
+            LastVerified::Unknown => self.last_backup().await,
+        };
+        let members = self.members().await;
         let nodes = members.nodes.into_iter().map(|(status, _)| NodeFacts {
             id: status.id,
             is_voter: status.voter,

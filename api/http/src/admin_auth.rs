@@ -3,7 +3,7 @@
 use http::header::{AUTHORIZATION, HeaderMap, SET_COOKIE};
 use http::request::Parts;
 use http::{Method, StatusCode};
-use tessera_core::decide::admins::api_key::VerifiedApiKey;
+use tessera_core::decide::admins::api_key::{BACKUP_SCOPE, VerifiedApiKey};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::rights::{Permission, Right};
 use tessera_core::decision::Refusal;
@@ -174,7 +174,8 @@ fn check_api_key_access(
         .ok_or(AccessError::NotAuthenticated)?;
     let scope = scope_for_path(endpoint.metrics.path);
     let is_write = matches!(endpoint.methods, Methods::Post | Methods::AnyAsPost);
-    let allowed = caller.allows(scope, is_write);
+    let is_backup = matches!(endpoint.metrics.path, "/cluster/backup" | "/cluster/backup/verified");
+    let allowed = caller.allows(scope, is_write) || (is_backup && caller.allows(BACKUP_SCOPE, is_write));
     let name = caller.administrator.login.clone();
     call.caller.administrator = Some(caller.administrator);
     if allowed { Ok(()) } else { Err(AccessError::OutOfScope(name)) }

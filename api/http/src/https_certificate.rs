@@ -1,4 +1,4 @@
-//! Loads the HTTPS certificates, selects one by host name, and replaces the public one after a renewal.
+//! Loads the HTTPS certificates, selects one by host name, and replaces them after a renewal.
 
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -26,14 +26,17 @@ impl std::fmt::Debug for Tls {
 struct Certificates {
     public: RwLock<Arc<CertifiedKey>>,
     /// The certificate for internal clients, and the SNI host names that select it.
-    internal: Option<(Vec<String>, Arc<CertifiedKey>)>,
+    internal: RwLock<Option<(Vec<String>, Arc<CertifiedKey>)>>,
 }
 
 impl ResolvesServerCert for Certificates {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let requested = hello.server_name().unwrap_or_default();
-        let internal = self.internal.as_ref();
-        match internal.filter(|(hosts, _)| hosts.iter().any(|host| host.eq_ignore_ascii_case(requested))) {
+        let internal = self.internal.read().unwrap_or_else(PoisonError::into_inner);
+        match internal
+            .as_ref()
+            .filter(|(hosts, _)| hosts.iter().any(|host| host.eq_ignore_ascii_case(requested)))
+        {
             Some((_, key)) => Some(key.clone()),
             None => Some(self.public.read().unwrap_or_else(PoisonError::into_inner).clone()),
         }
@@ -88,7 +91,8 @@ impl Tls {
             Some((hosts, pem)) => Some((hosts, pem.key()?)),
             None => None,
         };
-        let certificates = Arc::new(Certificates { public: RwLock::new(public.key()?), internal });
+        let certificates =
+            Arc::new(Certificates { public: RwLock::new(public.key()?), internal: RwLock::new(internal) });
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let mut config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
@@ -108,6 +112,13 @@ impl Tls {
             .with_client_cert_verifier(verifier)
             .with_cert_resolver(self.certificates.clone());
         Ok(TlsAcceptor::from(Arc::new(config)))
+    }
+
+    /// Replaces the certificate for internal clients, and the host names that select it. Fails like [`Self::renew`].
+    pub fn renew_internal(&self, hosts: Vec<String>, internal: Pem<'_>) -> Result<(), TlsError> {
+        let key = internal.key()?;
+        *self.certificates.internal.write().unwrap_or_else(PoisonError::into_inner) = Some((hosts, key));
+        Ok(())
     }
 
     /// Replaces the public certificate, for example after a renewal.

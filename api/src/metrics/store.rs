@@ -3,6 +3,7 @@
 use std::fmt::{Display, Write as _};
 
 use tessera_api_http::call::Call;
+use tessera_core::decide::cluster::backup_audit::LastVerified;
 use tessera_node::store::{Distribution, LocalStatus, StoreMetrics};
 
 #[derive(Clone, Copy)]
@@ -81,6 +82,7 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     write_forwarding_metrics(text, &metrics);
     write_follower_lag(text, &status, |id| store.lag(id));
     write_key_usage(text, call);
+    write_last_backup(text, LastVerified::of(&*store.view()));
     family(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
     sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
@@ -264,6 +266,21 @@ fn write_key_usage(text: &mut String, call: &Call) {
         for (operation, value) in [("seal", usage.sealed), ("open", usage.opened)] {
             sample(text, name, &[("key", &usage.key.0), ("operation", &operation)], value);
         }
+    }
+}
+
+fn write_last_backup(text: &mut String, last: LastVerified) {
+    let name = "backup_verified_timestamp_seconds";
+    family(
+        text,
+        name,
+        MetricType::Gauge,
+        "Unix time of the cluster's last verified backup; 0 if there is none.",
+    );
+    match last {
+        LastVerified::At(at) => sample(text, name, &[], at.seconds()),
+        LastVerified::Never => sample(text, name, &[], 0),
+        LastVerified::Unknown => {}
     }
 }
 

@@ -148,7 +148,9 @@ impl Line {
             CallerKind::WithoutCsrf => user(ADMIN),
             CallerKind::Session => user(&caller.name),
             CallerKind::ApiKey { .. } if is_page(self.path) => (Outcome::Unauthenticated, false),
-            CallerKind::ApiKey { scope, reads } if scope != self.key || (reads && self.is_post) => {
+            CallerKind::ApiKey { scope, reads }
+                if !self.key.split(',').any(|key| key == scope) || (reads && self.is_post) =>
+            {
                 (Outcome::OutOfScope, false)
             }
             CallerKind::ApiKey { .. } => user("keys"),
@@ -409,6 +411,11 @@ fn table_lists_only_known_callers() {
             assert!(is_group || admin_names.contains(name), "{}: unknown caller '{name}'", line.path);
         }
         assert!(!line.allowed.is_empty(), "{}: no callers listed", line.path);
-        assert!(line.key == "-" || SCOPES.contains(&line.key), "{}: scope '{}'", line.path, line.key);
+        assert!(
+            line.key == "-" || line.key.split(',').all(|key| SCOPES.contains(&key)),
+            "{}: scope '{}'",
+            line.path,
+            line.key
+        );
     }
 }

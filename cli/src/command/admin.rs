@@ -43,7 +43,7 @@ pub(crate) struct PasswordArgs {
 pub(crate) enum ApiKey {
     /// Create an API key and print it once.
     #[command(
-        after_help = "Scopes: admin, audit, cluster, gettoken, maintenance, manage, monitoring, reporting, system, tools; \
+        after_help = "Scopes: admin, audit, backup, cluster, gettoken, maintenance, manage, monitoring, reporting, system, tools; \
         append :read for read-only access.\n\nExample:\n  \
         tessera admin api-key create inventory --expires 90d \\\n    \
         --scope admin:read --scope audit:read"

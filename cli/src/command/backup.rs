@@ -1,6 +1,10 @@
 //! `tessera backup`: create, verify and restore backups. Encryption happens in this process, not on a node.
 
+mod enable;
+mod job;
+mod retention;
 mod summary;
+mod units;
 
 use std::path::{Path, PathBuf};
 
@@ -16,6 +20,8 @@ use tessera_node::backup::{self, BackupKey, BackupSecret, BackupWriter, RestoreO
 use tessera_node::file;
 use tessera_node::keys::ClusterKeys;
 
+use self::enable::Enable;
+use self::job::{BACKUP_KEY_FILE, Job};
 use self::summary::show;
 use super::connection::{self, Connection};
 use super::prompt;
@@ -25,12 +31,17 @@ use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 const PASSPHRASE_BYTES_MAX: u64 = 4096;
-/// Prefix of generated backup file names; the timestamp follows.
-const NAME_PREFIX: &str = "tessera-";
-const NAME_SUFFIX: &str = ".backup";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Backup {
+    /// Schedule daily backups on this machine and take the first one.
+    #[command(after_help = "Examples:\n  tessera backup enable --user admin --password -\n  \
+        tessera backup enable --schedule hourly --keep 48\n\n\
+        Requires root and the Debian package. Run it again to change the directory, schedule or number of \
+        backups; those that you omit keep their values.")]
+    Enable(Enable),
+    /// Take the scheduled backup; tessera-backup.service runs this command.
+    Run,
     /// Generate a random key for encrypting backups.
     #[command(after_help = "Example:\n  tessera backup new-key backup.key\n\n\
         Store the key separately from the backups, and keep a copy in a safe place.")]
@@ -83,7 +94,7 @@ pub(crate) struct SecretOptions {
 pub(crate) struct Create {
     /// Output file, which must not exist, or a directory in which to create a timestamped file
     file: PathBuf,
-    /// Keep only the newest N timestamped backups; requires a directory
+    /// Keep only the newest N good backups of this cluster; requires a directory
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
     #[command(flatten)]
@@ -144,6 +155,8 @@ impl SecretOptions {
 impl Backup {
     pub(super) fn run(self, connection: Connection) -> anyhow::Result<()> {
         match self {
+            Self::Enable(enable) => connection::block_on(enable.run(connection)),
+            Self::Run => connection::block_on(run_job(connection)),
             Self::NewKey(NewKey { file }) => {
                 BackupKey::create(&file)?;
                 output::line(&format!("backup key file: {}", file.display()));
@@ -156,6 +169,20 @@ impl Backup {
     }
 }
 
+async fn run_job(options: Connection) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        !rustix::process::geteuid().is_root(),
+        "the scheduled backup must not run as root; use `systemctl start tessera-backup`"
+    );
+    let job = Job::load()?;
+    anyhow::ensure!(job.directory.is_dir(), "cannot access the backup directory {}", job.directory.display());
+    let connection = job.connection(options).await?;
+    let secret = SecretOptions { backup_key: Some(BACKUP_KEY_FILE.into()), passphrase_file: None };
+    Create { file: job.directory, keep: Some(job.keep), secret, include_cluster_key: None }
+        .run(connection)
+        .await
+}
+
 impl Create {
     async fn run(self, connection: Connection) -> anyhow::Result<()> {
         let secret = self.secret.read(prompt::new_secret)?;
@@ -164,7 +191,7 @@ impl Create {
             return Err(UsageError("--keep requires an existing directory".to_owned()).into());
         }
         let file =
-            directory.map_or_else(|| self.file.clone(), |directory| directory.join(backup_name(now())));
+            directory.map_or_else(|| self.file.clone(), |directory| retention::next_path(directory, now()));
         let mut writer = BackupWriter::create(&file, &secret, self.include_cluster_key.as_deref())?;
         let admin = match connection.connect().await {
             Ok(admin) => admin,
@@ -186,8 +213,12 @@ impl Create {
         }
         let content = writer.finish(&secret)?;
         show(connection.format(), &file, &content, content.included_keys.is_some())?;
+        // Not an error: the file is good, and older servers do not have this call.
+        if let Err(error) = admin.client.confirm_backup().await {
+            output::note(&format!("warning: failed to report the verified backup to the cluster: {error}"));
+        }
         if let (Some(directory), Some(keep)) = (directory, self.keep) {
-            prune_backups(directory, usize::try_from(keep)?)?;
+            retention::prune(directory, &file, &content.header.cluster, &secret, usize::try_from(keep)?)?;
         }
         if connection.format() == Format::Text && content.included_keys.is_none() {
             output::note("This backup does not contain the cluster key. Keep a copy of the key elsewhere.");
@@ -271,29 +302,6 @@ impl Restore {
     }
 }
 
-/// Returns the file name for a backup taken at `at`. The names sort chronologically.
-fn backup_name(at: UnixMillis) -> String {
-    format!("{NAME_PREFIX}{}{NAME_SUFFIX}", rfc3339(at).replace(['-', ':'], ""))
-}
-
-/// Deletes all but the newest `keep` backups named by [`backup_name`]. Other files are left alone.
-fn prune_backups(directory: &Path, keep: usize) -> anyhow::Result<()> {
-    let is_generated = |name: &str| {
-        let time = name.strip_prefix(NAME_PREFIX).and_then(|name| name.strip_suffix(NAME_SUFFIX));
-        time.is_some_and(|time| time.len() == "20261122T025954Z".len() && time.ends_with('Z'))
-    };
-    let entries =
-        std::fs::read_dir(directory).with_context(|| format!("cannot list {}", directory.display()))?;
-    let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
-    let mut backups: Vec<String> = names.filter(|name| is_generated(name)).collect();
-    backups.sort();
-    for old in backups.iter().rev().skip(keep) {
-        std::fs::remove_file(directory.join(old)).with_context(|| format!("cannot remove {old}"))?;
-        output::note(&format!("{old} removed"));
-    }
-    Ok(())
-}
-
 /// Reformats an RFC 3339 timestamp for display on a terminal. Redirected output keeps the original format.
 fn display_time(instant: &str) -> String {
     timestamp::format_for_output(instant, |text| format!("{} UTC", timestamp::format_seconds(text)))
@@ -302,24 +310,4 @@ fn display_time(instant: &str) -> String {
 /// Formats a time as RFC 3339 in UTC.
 fn rfc3339(at: UnixMillis) -> String {
     at.format("%FT%TZ")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn retention_removes_only_the_oldest_timestamped_backups() {
-        let directory = tempfile::tempdir().unwrap();
-        let second = 1000;
-        let backups = [3, 1, 4, 2].map(|at| backup_name(UnixMillis(1_795_316_394_000 + at * second)));
-        assert_eq!(backups[1], "tessera-20261122T025955Z.backup");
-        for name in backups.iter().map(String::as_str).chain(["tessera-.backup", "tessera.backup"]) {
-            std::fs::write(directory.path().join(name), name).unwrap();
-        }
-        prune_backups(directory.path(), 2).unwrap();
-        let still_exists = |name: &String| directory.path().join(name).exists();
-        assert_eq!(backups.iter().map(still_exists).collect::<Vec<_>>(), [true, false, true, false]);
-        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 4);
-    }
 }

@@ -207,3 +207,44 @@ fn write_private(path: &str, content: &[u8]) {
     fs::write(path, content).unwrap();
     fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
 }
+
+#[test]
+fn retention_deletes_only_older_good_backups_of_the_same_cluster() {
+    let temp = tempfile::tempdir().unwrap();
+    let [ours, theirs] = ["ours", "theirs"].map(|name| DevCluster::start(temp.path(), name, 1));
+    let [directory, key, other_key] = ["backups", "backup.key", "other.key"].map(|name| ours.path(name));
+    fs::create_dir(&directory).unwrap();
+    ours.run_ok(&["backup", "new-key", &key]);
+    ours.run_ok(&["backup", "new-key", &other_key]);
+    let dated = |year: u32| format!("{directory}/tessera-{year}0101T000000Z.backup");
+    let create = |cluster: &DevCluster, path: String, key: &str| {
+        cluster.run_ok(&["backup", "create", &path, "--backup-key", key]);
+        path
+    };
+    let exists = |path: &String| fs::symlink_metadata(path).is_ok();
+
+    let named_by_hand = create(&ours, format!("{directory}/tessera-before-upgrade-Z.backup"), &key);
+    let [wrong_clock, previous, truncated] = [2999, 2001, 2002].map(|year| create(&ours, dated(year), &key));
+    let bytes = fs::read(&truncated).unwrap();
+    fs::write(&truncated, &bytes[..bytes.len() - 1]).unwrap();
+    let (link, subdirectory) = (dated(1990), dated(1991));
+    std::os::unix::fs::symlink(&named_by_hand, &link).unwrap();
+    fs::create_dir(&subdirectory).unwrap();
+    let [abandoned, in_progress] = [1992, 1993].map(|year| format!("{}.part", dated(year)));
+    fs::File::create(&abandoned).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+    fs::write(&in_progress, "").unwrap();
+    let mut untouched = vec![named_by_hand, truncated, link, subdirectory, in_progress];
+    untouched.extend([create(&theirs, dated(1994), &key), create(&ours, dated(1995), &other_key)]);
+
+    let back_up = |keep: &str| {
+        let summary = ours.json(&["backup", "create", &directory, "--backup-key", &key, "--keep", keep]);
+        summary["file"].as_str().unwrap().to_owned()
+    };
+    let first = back_up("2");
+    assert_eq!([&first, &previous, &wrong_clock, &abandoned].map(exists), [true, true, false, false]);
+    let second = back_up("1");
+    assert_eq!([&second, &first, &previous].map(exists), [true, false, false]);
+    for path in &untouched {
+        assert!(exists(path), "{path}");
+    }
+}

@@ -42,6 +42,7 @@ impl Key {
             Self::Quota(owner) => (23, &**owner),
             Self::SignedOut(admin) => (24, &**admin),
             Self::PasswordHint(owner) => (25, &**owner),
+            Self::LastBackup => (26, ""),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -83,6 +84,7 @@ impl Key {
             23 => Self::Quota(text.into()),
             24 => Self::SignedOut(text.into()),
             25 => Self::PasswordHint(text.into()),
+            26 => Self::LastBackup,
             _ => return None,
         })
     }
@@ -181,7 +183,14 @@ mod tests {
         ];
         let mut all: Vec<Key> = text.iter().flat_map(|key| SAMPLES.map(key)).collect();
         all.extend(Channel::ALL.map(|channel| Key::Provider(channel, "x".into())));
-        all.extend([Key::HistoryAnchor, Key::FormatLevel, Key::Nodes, Key::ReportFloors, Key::Upgrades]);
+        all.extend([
+            Key::HistoryAnchor,
+            Key::FormatLevel,
+            Key::Nodes,
+            Key::ReportFloors,
+            Key::Upgrades,
+            Key::LastBackup,
+        ]);
         all
     }
 

@@ -156,6 +156,7 @@ const fn record_label(key: &Key) -> &'static str {
         Key::ChallengeOrigin(_) => "origins of challenges",
         Key::Quota(_) => "message counters",
         Key::PasswordHint(_) => "password hints",
+        Key::LastBackup => "backup timestamps",
         Key::SignedOut(_) => "sign-outs of administrators",
     }
 }

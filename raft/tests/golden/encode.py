@@ -266,6 +266,7 @@ FILES = {
         "quota": variant(23, text("ab12")),
         "signed_out": variant(24, text("ab12")),
         "password_hint": variant(25, text("ab12")),
+        "last_backup": variant(26),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -312,6 +313,7 @@ FILES = {
             flag(True),
         ),
         "password_hint": variant(25, option(b"abc"), many([b"def"]), option(None), option(u(200)), u(300)),
+        "last_backup": variant(27, u(300)),
     },
     "entry_point": {
         name: variant(n) for n, name in enumerate(["validate", "radius", "portal", "userservice", "admin", "plugin"])

@@ -283,6 +283,7 @@ fn keys_match_golden_bytes() {
             ("quota", Key::Quota("ab12".into())),
             ("signed_out", Key::SignedOut("ab12".into())),
             ("password_hint", Key::PasswordHint("ab12".into())),
+            ("last_backup", Key::LastBackup),
         ],
     );
     check_enum(
@@ -363,6 +364,7 @@ fn records_match_golden_bytes() {
             ("signed_out", level_5::signed_out()),
             ("gateway_with_options", level_5::radius_client_with_options()),
             ("password_hint", level_5::password_hint()),
+            ("last_backup", Record::LastBackup(UnixMillis(300))),
         ],
     );
     check_enum(

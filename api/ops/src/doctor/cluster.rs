@@ -83,16 +83,18 @@ pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> De
     let message = match last.map(|at| at.format("%F")) {
         Some(date) => say!(
             language,
-            "The last backup was taken on {date}, more than {BACKUP_AGE_DAYS_MAX} days ago.",
-            "Die letzte Sicherung ist vom {date} und damit älter als {BACKUP_AGE_DAYS_MAX} Tage."
+            "The last verified backup was taken on {date}, more than {BACKUP_AGE_DAYS_MAX} days ago.",
+            "Die letzte geprüfte Sicherung ist vom {date} und damit älter als {BACKUP_AGE_DAYS_MAX} Tage."
         ),
         None => {
-            say!(language, "No backup found in the audit log.", "Das Audit-Log verzeichnet keine Sicherung.")
+            say!(language, "The cluster has no verified backup.", "Der Cluster hat keine geprüfte Sicherung.")
         }
     };
     let fix = language.say(
-        "Generate a key once with `tessera backup new-key backup.key`, then take a backup every day.",
-        "Erzeugen Sie einmal mit `tessera backup new-key backup.key` einen Schlüssel, und sichern Sie dann täglich.",
+        "Run `sudo tessera backup enable`, or check `journalctl -u tessera-backup` if you already have. Without the \
+         Debian package, generate a key with `tessera backup new-key backup.key` and take a backup every day.",
+        "Führen Sie `sudo tessera backup enable` aus oder prüfen Sie, falls schon geschehen, `journalctl -u tessera-backup`. \
+         Ohne das Debian-Paket erzeugen Sie mit `tessera backup new-key backup.key` einen Schlüssel und sichern täglich.",
     );
     let command = Some("tessera backup create . --keep 14 --backup-key backup.key".to_owned());
     Description { object: Object::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command }
@@ -135,7 +137,8 @@ pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
 
 const fn restart_advice(language: Language) -> &'static str {
     language.say(
-        "Restart or replace each unreachable node.",
-        "Starten Sie die nicht erreichbaren Knoten neu oder ersetzen Sie sie.",
+        "Restart or replace each unreachable node. If it is gone for good, remove it with `tessera cluster remove`.",
+        "Starten Sie die nicht erreichbaren Knoten neu oder ersetzen Sie sie. Entfernen Sie stillgelegte Knoten mit \
+         `tessera cluster remove`.",
     )
 }

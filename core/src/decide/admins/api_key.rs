@@ -21,9 +21,10 @@ use crate::time::UnixMillis;
 use crate::user::{AdminLogin, ResolverSpec};
 
 /// The API areas that a key can be scoped to. The suffix `:read` allows only read-only calls.
-pub const SCOPES: [&str; 10] = [
+pub const SCOPES: [&str; 11] = [
     "admin",
     "audit",
+    BACKUP_SCOPE,
     "cluster",
     "gettoken",
     "maintenance",
@@ -33,6 +34,9 @@ pub const SCOPES: [&str; 10] = [
     "system",
     "tools",
 ];
+
+/// The part of the `cluster` scope that a backup job needs.
+pub const BACKUP_SCOPE: &str = "backup";
 
 /// The realm under which API keys appear in the audit log and in policies.
 pub const REALM: &str = "api-keys";

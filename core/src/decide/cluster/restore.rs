@@ -109,6 +109,7 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::CachedLogin(_)
         | Key::ChallengeOrigin(_)
         | Key::Quota(_)
+        | Key::LastBackup
         | Key::PasswordHint(_)
         | Key::SignedOut(_)
         | Key::Revocation(_)

@@ -12,7 +12,8 @@ use hyper::body::{Body as HttpBody, Frame};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::cluster::backup_audit::ConfirmBackup;
 use tessera_node::backup::{BackupStream, StartBackupError};
 
 /// The content type; readers also recognise the archive by its first bytes.
@@ -29,6 +30,14 @@ pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
         Err(StartBackupError::Refused(refusal)) => Err(Failure::Unaudited(refusal)),
         Err(StartBackupError::Run(error)) => Err(Failure::Run(error)),
     }
+}
+
+pub(crate) const VERIFIED: Doc =
+    Doc::new("Records that a backup has just been stored and verified.", &[value::<bool>()]);
+
+pub(crate) async fn verified(call: Call) -> Result<Reply, Failure> {
+    call.run(ConfirmBackup).await?;
+    Ok(reply::value(true))
 }
 
 struct BackupBody(BackupStream);

@@ -12,7 +12,7 @@ use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden
 const PAGE: &str = "/manage/keys";
 
 /// Each scope with its English and German description.
-const SCOPES: [(&str, [&str; 2]); 10] = [
+const SCOPES: [(&str, [&str; 2]); 11] = [
     (
         "admin",
         [
@@ -30,6 +30,7 @@ const SCOPES: [(&str, [&str; 2]); 10] = [
     ("audit", ["Audit log", "Audit-Log"]),
     ("monitoring", ["Monitoring data and /metrics", "Monitoring-Daten und /metrics"]),
     ("reporting", ["Token count reports", "Berichte zur Token-Anzahl"]),
+    ("backup", ["Backups only", "Nur Sicherungen"]),
     ("cluster", ["Nodes, backups and cluster keys", "Knoten, Sicherungen und Cluster-Schlüssel"]),
     (
         "tools",

@@ -39,7 +39,7 @@ pub struct ClusterFacts {
     pub nodes: Vec<NodeFacts>,
     /// Number of additional voters that can fail without losing quorum.
     pub spare_voters: usize,
-    /// Time of the most recent backup recorded in the audit log.
+    /// Time of the most recent verified backup.
     pub last_backup: Option<UnixMillis>,
 }
 

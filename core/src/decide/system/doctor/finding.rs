@@ -71,7 +71,7 @@ pub enum Finding {
         /// Whole days until expiry, negative once expired.
         days_left: i64,
     },
-    /// There is no recent backup. Holds the time of the last one in the audit log, if any.
+    /// There is no recent backup. Holds the time of the last verified one, if any.
     NoRecentBackup(Option<UnixMillis>),
     /// The cluster would lose quorum if one more voter failed.
     NoSpareVoter {

@@ -1,0 +1,125 @@
+//! `tessera backup enable`: sets up scheduled backups on this machine.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde_json::json;
+use tessera_core::decide::admins::api_key::BACKUP_SCOPE;
+use tessera_node::NodeConfig;
+use tessera_node::backup::BackupKey;
+
+use super::job::{API_KEY_FILE, BACKUP_KEY_FILE, CA_FILE, JOB_FILE, Job, select_ca};
+use super::units::{self, Account, TIMER};
+use crate::command::connection::Connection;
+use crate::output::{self, Format};
+
+const DEFAULT_DIRECTORY: &str = "/var/backups/tessera";
+const DEFAULT_KEEP: u32 = 14;
+const HOST_NAME_LENGTH_MAX: usize = 32;
+
+#[derive(Args, Debug)]
+pub(crate) struct Enable {
+    /// Directory for the backups [default: /var/backups/tessera]
+    #[arg(long, value_name = "DIRECTORY", value_parser = units::parse_directory)]
+    directory: Option<PathBuf>,
+    /// Number of backups to keep [default: 14]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    keep: Option<u32>,
+    /// When to back up, as a systemd calendar event such as `hourly` [default: 02:30]
+    #[arg(long, value_name = "TIME")]
+    schedule: Option<String>,
+    /// Configuration file of the node to back up; ignored with --url
+    #[arg(long, value_name = "FILE", default_value = "/etc/tessera/node.toml")]
+    config: PathBuf,
+}
+
+impl Enable {
+    pub(super) async fn run(self, options: Connection) -> anyhow::Result<()> {
+        anyhow::ensure!(
+            rustix::process::geteuid().is_root(),
+            "only root can enable scheduled backups; use sudo"
+        );
+        let account = Account::find()?;
+        self.schedule.as_deref().map(units::check_schedule).transpose()?;
+        let previous = Job::load().ok();
+        let is_ca_pinned = options.ca.is_some() || std::env::var_os("TESSERA_CA").is_some();
+        let connection = self.connection(options, is_ca_pinned).await?;
+        let admin = connection.connect().await?;
+        let ca = connection.trusted_ca()?;
+        // With the public CAs as a fallback, backups continue when the node later gets a public certificate.
+        let public_cas = (ca.is_none() || !is_ca_pinned).then(PathBuf::new);
+        let directory = self.directory.or_else(|| previous.as_ref().map(|job| job.directory.clone()));
+        let job = Job {
+            urls: connection.url.clone(),
+            ca_files: ca.is_some().then(|| PathBuf::from(CA_FILE)).into_iter().chain(public_cas).collect(),
+            api_key_name: api_key_name()?,
+            directory: directory.unwrap_or_else(|| DEFAULT_DIRECTORY.into()),
+            keep: self.keep.or(previous.as_ref().map(|job| job.keep)).unwrap_or(DEFAULT_KEEP),
+        };
+        account.prepare_directory(&job.directory)?;
+        prepare_backup_key(account)?;
+
+        let created =
+            admin.client.create_api_key(&job.api_key_name, &[BACKUP_SCOPE.to_owned()], None).await?;
+        account.write(API_KEY_FILE, created.key.expose())?;
+        if let Some(ca) = &ca {
+            account.write(CA_FILE, ca)?;
+        }
+        account.write(JOB_FILE, &serde_json::to_string_pretty(&job)?)?;
+        units::configure(&job.directory, self.schedule.as_deref())?;
+        if let Some(previous) = previous {
+            admin.client.revoke_api_key(&previous.api_key_name).await?;
+        }
+        admin.finish()?;
+        print_result(connection.format(), &job, units::start(account)?)
+    }
+
+    /// Adds the URL and CA of the local node, unless the command line names others.
+    async fn connection(&self, options: Connection, is_ca_pinned: bool) -> anyhow::Result<Connection> {
+        if !options.url.is_empty() {
+            return Ok(options);
+        }
+        let config = NodeConfig::load(&self.config, std::env::vars())?;
+        let local = Connection { url: vec![config.http.url], ..options };
+        if is_ca_pinned {
+            return Ok(local);
+        }
+        select_ca(local, &[Some(config.cluster.tls.ca), None, Some(PathBuf::new())]).await
+    }
+}
+
+/// Creates the backup key, unless there is one that earlier backups may need.
+fn prepare_backup_key(account: Account) -> anyhow::Result<()> {
+    if !Path::new(BACKUP_KEY_FILE).exists() {
+        BackupKey::create(Path::new(BACKUP_KEY_FILE))?;
+    }
+    account.allow_reading(BACKUP_KEY_FILE)
+}
+
+/// Returns a unique name, so that the previous key keeps working until the new one is in place.
+fn api_key_name() -> anyhow::Result<String> {
+    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let label = host.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '-');
+    let label: String = label.take(HOST_NAME_LENGTH_MAX).collect();
+    let suffix = getrandom::u32().map_err(|error| anyhow::anyhow!("failed to get random bytes: {error}"))?;
+    Ok(format!("backup-{label}-{suffix:08x}"))
+}
+
+fn print_result(format: Format, job: &Job, is_timer_running: bool) -> anyhow::Result<()> {
+    let Job { directory, keep, api_key_name, .. } = job;
+    if format == Format::Json {
+        return output::json(&json!({
+            "directory": directory, "keep": keep, "api_key_name": api_key_name,
+            "backup_key_file": BACKUP_KEY_FILE, "timer_running": is_timer_running,
+        }));
+    }
+    output::line(&format!("backup written to {} and verified", directory.display()));
+    output::line(&format!("{TIMER} enabled; backups to keep: {keep}"));
+    if !is_timer_running {
+        output::note("systemd is not running, so no further backups are taken until it starts.");
+    }
+    output::note(&format!(
+        "Copy {BACKUP_KEY_FILE} and the cluster key to a safe place: a restore needs both."
+    ));
+    Ok(())
+}

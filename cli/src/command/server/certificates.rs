@@ -1,0 +1,143 @@
+//! The certificates of the HTTPS and RADIUS over TLS listeners, reloaded when their files change.
+//!
+//! The files are polled and compared by content, so it does not matter whether they are overwritten, renamed or
+//! switched by a symbolic link.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_api::{Pem, Tls};
+use tessera_node::tls::{self, ServerTls};
+use tessera_node::{Node, NodeConfig};
+use tokio::task::spawn_blocking;
+
+use crate::command::timestamp::now;
+use crate::exit;
+
+const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
+/// A certificate and its key are replaced one after the other, so a brief mismatch is normal.
+const FAILURES_BEFORE_WARNING: u32 = 3;
+
+#[derive(Clone)]
+pub(super) struct ListenerCertificates {
+    tls: Tls,
+    https: Option<WatchedPair>,
+    node: WatchedPair,
+}
+
+impl ListenerCertificates {
+    /// Returns `None` if no listener uses TLS.
+    pub(super) fn load(config: &NodeConfig) -> anyhow::Result<Option<Self>> {
+        if config.http.tls.is_none() && config.radius.tls.is_none() {
+            return Ok(None);
+        }
+        let files = config.http.tls.as_ref();
+        let https =
+            files.map(|files| WatchedPair::load(&files.certificate, &files.private_key)).transpose()?;
+        let days_left = https.as_ref().map(|https| https.current.days_left);
+        if let Some(days) = days_left.filter(|days| *days < tls::EXPIRY_WARNING_DAYS) {
+            tracing::warn!(certificate.days = days, "the HTTPS certificate expires soon");
+        }
+        let node = WatchedPair::load(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
+        let certificates = Self { tls: Tls::new(node.pem(), None)?, https, node };
+        certificates.install()?;
+        Ok(Some(certificates))
+    }
+
+    pub(super) fn for_https(&self) -> Option<Tls> {
+        self.https.is_some().then(|| self.tls.clone())
+    }
+
+    /// RADIUS over TLS uses the HTTPS certificate, or the node certificate if there is none.
+    pub(super) const fn for_radius(&self) -> &Tls {
+        &self.tls
+    }
+
+    fn install(&self) -> anyhow::Result<()> {
+        let public = self.https.as_ref().unwrap_or(&self.node);
+        // Internal clients trust the cluster CA and connect by the names in the node certificate.
+        let hosts = self.node.current.hosts.iter().filter(|host| !public.current.covers(host));
+        self.tls.renew_internal(hosts.cloned().collect(), self.node.pem())?;
+        Ok(self.tls.renew(public.pem())?)
+    }
+
+    pub(super) async fn watch(mut self, node: Node) {
+        loop {
+            node.certificates().set_https(self.https.as_ref().and_then(|https| https.current.expires_at));
+            tokio::time::sleep(RELOAD_INTERVAL).await;
+            let mut has_changed = self.node.reload().await;
+            if let Some(https) = &mut self.https {
+                has_changed |= https.reload().await;
+            }
+            if has_changed && let Err(error) = self.install() {
+                tracing::warn!(error = %exit::explain(&error), "failed to install the new certificate");
+            }
+        }
+    }
+}
+
+/// A certificate file and a key file, with their last usable contents.
+#[derive(Clone)]
+struct WatchedPair {
+    certificate: PathBuf,
+    private_key: PathBuf,
+    current: Arc<ServerTls>,
+    /// The latest error, and how many times in a row it has occurred.
+    failure: Option<(String, u32)>,
+}
+
+impl WatchedPair {
+    fn load(certificate: &Path, private_key: &Path) -> anyhow::Result<Self> {
+        Ok(Self {
+            current: Arc::new(tls::load_server(certificate, private_key)?),
+            certificate: certificate.to_owned(),
+            private_key: private_key.to_owned(),
+            failure: None,
+        })
+    }
+
+    fn pem(&self) -> Pem<'_> {
+        Pem { certificates: &self.current.certificate_pem, private_key: &self.current.private_key_pem }
+    }
+
+    /// Returns true if the files hold a new, usable certificate.
+    async fn reload(&mut self) -> bool {
+        let loaded = match self.read().await {
+            Ok(loaded) => loaded,
+            Err(error) => {
+                self.record_failure(exit::explain(&error));
+                return false;
+            }
+        };
+        self.failure = None;
+        if loaded.certificate_pem == self.current.certificate_pem {
+            return false;
+        }
+        let file = self.certificate.display();
+        tracing::info!(%file, certificate.days = loaded.days_left, "reloaded the certificate for clients");
+        self.current = Arc::new(loaded);
+        true
+    }
+
+    async fn read(&self) -> anyhow::Result<ServerTls> {
+        let (certificate, private_key) = (self.certificate.clone(), self.private_key.clone());
+        let loaded = spawn_blocking(move || tls::load_server(&certificate, &private_key)).await??;
+        let has_expired = |pair: &ServerTls| pair.expires_at.is_some_and(|end| end < now());
+        anyhow::ensure!(
+            !has_expired(&loaded) || has_expired(&self.current),
+            "the certificate in {} has expired",
+            self.certificate.display()
+        );
+        Ok(loaded)
+    }
+
+    fn record_failure(&mut self, error: String) {
+        let repeated = self.failure.take().filter(|(previous, _)| *previous == error);
+        let count = repeated.map_or(1, |(_, count)| count.saturating_add(1));
+        if count == FAILURES_BEFORE_WARNING {
+            tracing::warn!(%error, "failed to reload a certificate, keeping the previous one");
+        }
+        self.failure = Some((error, count));
+    }
+}
