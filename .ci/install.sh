@@ -126,6 +126,24 @@ install_helm() {
     rm -r "$TOOLS_DIR/package" "$archive"
 }
 
+install_for_kubernetes() {
+    require containerd:containerd runc:runc /usr/lib/cni/ptp:containernetworking-plugins iptables:iptables conntrack:conntrack \
+        catatonit:catatonit ip:iproute2 pgrep:procps openssl:openssl git:git radclient:freeradius-utils PyYAML==6.0.5
+    install_conda kubernetes kubernetes-{server,node,client}=1.34.3 etcd=3.4.16 coredns=1.8.4
+    install_conda helm3 kubernetes-helm=3.19.0
+    install_conda helm4 kubernetes-helm=4.2.0
+}
+
+# install_conda ENVIRONMENT PACKAGE=VERSION...
+install_conda() {
+    local prefix=$TOOLS_DIR/$1
+    cmp --silent - "$prefix/installed.txt" <<<"${*:2}" && return
+    echo "will install from conda-forge into $prefix: ${*:2}"
+    has micromamba || { echo "micromamba is not installed; see https://mamba.readthedocs.io" >&2; return 1; }
+    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "${@:2}"
+    echo "${*:2}" >"$prefix/installed.txt"
+}
+
 install_for_advisories() {
     require git:git "$CARGO_DENY"
 }
