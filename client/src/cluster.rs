@@ -124,6 +124,13 @@ pub struct NodeStatus {
     pub extra: BTreeMap<String, serde_json::Value>,
 }
 
+impl NodeStatus {
+    /// Returns the node's name. Older servers report none.
+    pub fn name(&self) -> Option<&str> {
+        self.extra.get("name")?.as_str()
+    }
+}
+
 /// The node id and single-use token that a new node uses to join the cluster.
 #[derive(Debug, Clone, Deserialize)]
 pub struct JoinToken {

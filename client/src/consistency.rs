@@ -109,7 +109,7 @@ impl Client {
     pub async fn sign_history(&self, url: &str) -> Result<(), ClientError> {
         let path = "/cluster/history/sign";
         let request = Request { retry: Retry::Safe, ..Request::post(path, Payload::Parameters(&[])) };
-        parse_value::<bool>(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?)
+        parse_value::<bool>(path, &self.transport().send_to(url.trim_end_matches('/'), &request).await?)
             .map(drop)
     }
 
@@ -132,7 +132,7 @@ impl Client {
         let row = row.to_string();
         let parameters = [(name, row.as_str())];
         let request = Request::get(path, &parameters);
-        parse_value(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?)
+        parse_value(path, &self.transport().send_to(url.trim_end_matches('/'), &request).await?)
     }
 }
 

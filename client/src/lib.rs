@@ -10,6 +10,7 @@
 //! one; see [`UrlChoice`]). A request is retried on another node only when that is safe:
 //!
 //! * If the **connection could not be established**, nothing was sent, so any request is retried.
+//!   With [`ClientBuilder::connect_retry`], the client keeps trying after every node has failed this way.
 //! * After a **503** or a **lost connection**, the node has no leader or the outcome is unknown. Read-only
 //!   requests are retried. Requests that change state are not: if the first `/validate/check` was committed,
 //!   the retry would be rejected as a replay and count as a failed attempt, and the caller would see

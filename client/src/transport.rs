@@ -22,6 +22,8 @@ const UNREACHABLE_BACKOFF: Duration = Duration::from_secs(3);
 /// A node that has not responded after this long may be frozen, so a retryable request is also sent to the
 /// next node.
 const HEDGE_DELAY: Duration = Duration::from_secs(2);
+/// Pause between rounds of connection attempts.
+const CONNECT_RETRY_DELAY: Duration = Duration::from_millis(500);
 /// The content type of a line-delimited JSON reply.
 const NDJSON: &str = "application/x-ndjson";
 /// Overall timeout for a streamed reply.
@@ -104,6 +106,7 @@ pub(crate) struct Transport {
     http: reqwest::Client,
     nodes: Vec<Node>,
     choice: UrlChoice,
+    connect_retry: Duration,
     next: AtomicUsize,
     started: Instant,
     session: Mutex<Option<Session>>,
@@ -114,6 +117,7 @@ impl Transport {
         http: reqwest::Client,
         urls: Vec<String>,
         choice: UrlChoice,
+        connect_retry: Duration,
         session: Option<Session>,
     ) -> Self {
         let pinned_index =
@@ -122,6 +126,7 @@ impl Transport {
             http,
             nodes: urls.into_iter().map(|url| Node { url, backoff_until: AtomicU64::new(0) }).collect(),
             choice,
+            connect_retry,
             next: AtomicUsize::new(pinned_index.unwrap_or(0)),
             started: Instant::now(),
             session: Mutex::new(session),
@@ -142,6 +147,25 @@ impl Transport {
     /// # Errors
     /// Returns the last node's error, except that a connect error never hides an earlier one with an unknown outcome.
     pub(crate) async fn send(&self, request: &Request<'_>) -> Result<RawReply, ClientError> {
+        self.retry_connecting(|| self.send_with_failover(request)).await
+    }
+
+    /// Repeats `send` while it fails to connect, until the retry period is over.
+    async fn retry_connecting<T, F>(&self, send: impl Fn() -> F) -> Result<T, ClientError>
+    where
+        F: Future<Output = Result<T, ClientError>>,
+    {
+        let started = Instant::now();
+        loop {
+            match send().await {
+                Err(ClientError::Connect { .. }) if started.elapsed() < self.connect_retry => {}
+                result => return result,
+            }
+            tokio::time::sleep(CONNECT_RETRY_DELAY).await;
+        }
+    }
+
+    async fn send_with_failover(&self, request: &Request<'_>) -> Result<RawReply, ClientError> {
         let retryable = request.retry == Retry::Safe || request.idempotency_key.is_some();
         let hedge_delay = if retryable { HEDGE_DELAY } else { STREAM_TIMEOUT };
         // Set once a reply starts to arrive, so that a long reply does not trigger a hedged request.
@@ -196,6 +220,11 @@ impl Transport {
         }
     }
 
+    /// Sends a request to one node, without failover.
+    pub(crate) async fn send_to(&self, url: &str, request: &Request<'_>) -> Result<RawReply, ClientError> {
+        self.retry_connecting(|| self.attempt(url, request)).await
+    }
+
     /// Sends a request to one node, once.
     pub(crate) async fn attempt(&self, url: &str, request: &Request<'_>) -> Result<RawReply, ClientError> {
         self.attempt_with_progress(url, request, &AtomicBool::new(false)).await
@@ -231,6 +260,10 @@ impl Transport {
         &self,
         request: &Request<'_>,
     ) -> Result<(String, Response), ClientError> {
+        self.retry_connecting(|| self.stream_with_failover(request)).await
+    }
+
+    async fn stream_with_failover(&self, request: &Request<'_>) -> Result<(String, Response), ClientError> {
         let mut failure = ClientError::NoUrls;
         for index in self.order() {
             let Some(node) = self.nodes.get(index) else { continue };

@@ -5,6 +5,7 @@
 
 mod member_health;
 mod plan;
+mod voters_file;
 mod zone_warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +19,7 @@ use tokio::time::{Instant, sleep};
 use self::member_health::HealthTracker;
 pub use self::plan::ChangeRefused;
 use self::plan::{AutopilotSettings, ClusterView, Step};
+use self::voters_file::DeclaredVoters;
 pub use self::zone_warnings::ZoneWarning;
 use crate::node::Node;
 
@@ -54,11 +56,20 @@ pub(crate) async fn run(node: Node) {
         tracker.record(&answers, Instant::now(), |id| node.store().lag(id));
         let zone = leader_zone(&node);
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
-        let view = cluster_view(&status, &tracker, preferred.map(|member| member.id).collect());
+        let preferred = preferred.map(|member| member.id).collect();
+        // An unreadable file removes nothing, and the cluster status reports it.
+        let surplus = DeclaredVoters::read(&node).await.unwrap_or_default().surplus(&answers);
+        let view = cluster_view(&status, &tracker, preferred, surplus);
         if let Some(step) = plan::next(&record, &view, &read_settings(&node)) {
             // A leadership transfer pauses logins, so do not retry a failed one every second.
             if let Step::TransferLeadership(target) = step {
                 tracker.reset_health(target);
+            }
+            if let Step::Retire(id) = step
+                && let Some(dead) =
+                    answers.iter().find(|member| member.id == id && member.voter && !member.reachable)
+            {
+                tracing::warn!(node = id, address = dead.raft_addr, "removing an unreachable voter");
             }
             tracing::info!(?step, "changing cluster membership");
             if let Err(error) = execute(&node, step).await {
@@ -84,6 +95,7 @@ fn cluster_view(
     status: &LocalStatus,
     tracker: &HealthTracker,
     preferred_leaders: BTreeSet<u64>,
+    surplus: BTreeSet<u64>,
 ) -> ClusterView {
     ClusterView {
         leader: status.node_id,
@@ -91,6 +103,7 @@ fn cluster_view(
         members: status.members.clone(),
         health: tracker.health(Instant::now()),
         preferred_leaders,
+        surplus,
     }
 }
 
@@ -147,6 +160,11 @@ pub enum MembershipState {
 pub struct Members {
     /// All members, including nodes that are joining.
     pub nodes: Vec<(NodeStatus, MembershipState)>,
+    /// The name of each member, by node ID.
+    pub names: BTreeMap<u64, String>,
+    /// Addresses in `cluster.voters_file` that have no voter.
+    pub missing_voters: Vec<String>,
+    voters_file_error: Option<String>,
     /// Initial members that have not joined yet.
     pub expected: Vec<u64>,
     /// Nodes that have a join token but have not joined yet.
@@ -158,6 +176,17 @@ pub struct Members {
 }
 
 impl Members {
+    #[must_use]
+    pub fn name(&self, node: u64) -> &str {
+        self.names.get(&node).map_or("", String::as_str)
+    }
+
+    /// Reports declared voters that are missing, and a `cluster.voters_file` that cannot be read.
+    pub fn voter_warnings(&self) -> impl Iterator<Item = String> {
+        let describe = |address| format!("{address} is listed in cluster.voters_file but is not a voter");
+        self.missing_voters.iter().map(describe).chain(self.voters_file_error.clone())
+    }
+
     /// Like [`Node::may_remove`], but uses the statuses already collected.
     pub fn may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
         let is_voter = |(status, condition): &&(NodeStatus, MembershipState)| {
@@ -178,7 +207,14 @@ impl Node {
         let listed = |requested: fn(&NodeEntry) -> bool| {
             record.nodes.iter().filter(|(_, entry)| requested(entry)).map(|(id, _)| *id).collect()
         };
+        let (missing_voters, voters_file_error) = match DeclaredVoters::read(self).await {
+            Ok(declared) => (declared.missing(&statuses), None),
+            Err(error) => (Vec::new(), Some(format!("cluster.voters_file is ignored: {error}"))),
+        };
         Members {
+            names: self.member_names().update(&statuses),
+            missing_voters,
+            voters_file_error,
             expected: listed(|entry| matches!(entry, NodeEntry::Expected)),
             invited: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
             tolerates: plan::failure_tolerance(&voters, &live),

@@ -180,7 +180,9 @@ impl NodeConfig {
         if !reader.problems.is_empty() {
             return Err(reader.finish());
         }
-        reader.overlay(KEYS, environment);
+        // Kubernetes sets the variable to an empty string if the pod has no zone label.
+        let is_set = |(name, value): &(String, String)| name != "TESSERA_NODE_ZONE" || !value.is_empty();
+        reader.overlay(KEYS, environment.into_iter().filter(is_set));
         let node = read_node(&mut reader);
         let cluster = read_cluster(&mut reader);
         let http = read_http(&mut reader, &cluster.advertise);

@@ -14,6 +14,7 @@ use tokio::task::spawn_blocking;
 use crate::disk_and_clock::NodeHealth;
 use crate::keyring::parse_announcement;
 use crate::keys::hex;
+use crate::member_names;
 use crate::node::Node;
 
 /// How often the key file is read again.
@@ -122,7 +123,9 @@ pub(crate) async fn watch_key_file(node: Node) {
     loop {
         let health = NodeHealth::measure(node.store()).announcement();
         let certificates = node.certificates().announcement();
-        node.store().set_announcement(format!("{} {health} {certificates}", node.keys().announcement()));
+        let name = member_names::announcement(node.name());
+        node.store()
+            .set_announcement(format!("{} {health} {certificates} {name}", node.keys().announcement()));
         tokio::time::sleep(KEY_FILE_INTERVAL).await;
         let reading = (node.clone(), path.clone());
         let read = spawn_blocking(move || reading.0.keys().reload(&reading.1)).await;

@@ -31,6 +31,8 @@ pub struct NodeMetrics {
     disk_free: IntGauge,
     disk_size: IntGauge,
     pub(crate) certificate_days: IntGauge,
+    pub(crate) unreachable_voters: IntGauge,
+    pub(crate) missing_voters: IntGauge,
 }
 
 #[derive(Clone, Debug)]
@@ -97,6 +99,14 @@ impl NodeMetrics {
             certificate_days: int_gauge(
                 "tessera_node_certificate_days",
                 "Days until the first of this node's certificates expires.",
+            )?,
+            unreachable_voters: int_gauge(
+                "tessera_cluster_unreachable_voters",
+                "Voters that this node cannot reach.",
+            )?,
+            missing_voters: int_gauge(
+                "tessera_cluster_missing_voters",
+                "Addresses in cluster.voters_file that have no voter.",
             )?,
             registry,
         };
@@ -213,7 +223,7 @@ mod tests {
         let mut names: Vec<String> =
             metrics.registry().gather().iter().map(|family| family.name().to_owned()).collect();
         names.dedup();
-        assert_eq!(names.len(), 12);
+        assert_eq!(names.len(), 14);
         assert!(names.iter().all(|name| name.starts_with("tessera_")), "{names:?}");
     }
 

@@ -37,6 +37,7 @@ use crate::file;
 use crate::keyring::NodeKeys;
 use crate::keys::{self, ClusterKeys, KeyCheck};
 use crate::list_permits::{ListLimiter, ListPermits};
+use crate::member_names::MemberNames;
 use crate::metrics::NodeMetrics;
 use crate::run::{ANSWER_TIMEOUT, Replica, RunDefect, RunError, RunOutput, Runner};
 use crate::tls::{self, NodeTls};
@@ -55,6 +56,7 @@ struct Inner {
     runner: Runner<Store, Connectors>,
     config: NodeConfig,
     certificates: Certificates,
+    member_names: MemberNames,
     fatal: watch::Sender<Option<Fatal>>,
     stopping: watch::Sender<bool>,
     leaving: watch::Sender<bool>,
@@ -104,6 +106,7 @@ impl Node {
             runner,
             config,
             certificates: Certificates::new(tls.expiry),
+            member_names: MemberNames::default(),
             fatal: watch::Sender::new(None),
             stopping: watch::Sender::new(false),
             leaving: watch::Sender::new(false),
@@ -233,6 +236,10 @@ impl Node {
     #[must_use]
     pub fn certificates(&self) -> &Certificates {
         &self.inner.certificates
+    }
+
+    pub(crate) fn member_names(&self) -> &MemberNames {
+        &self.inner.member_names
     }
 
     pub(crate) fn backup_permits(&self) -> Arc<Semaphore> {

@@ -1,5 +1,6 @@
 //! Logging to standard error, as text or JSON.
 
+mod raft_noise;
 mod request_context;
 
 use std::sync::{Arc, OnceLock};
@@ -11,6 +12,7 @@ use tessera_core::settings::Settings;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::util::TryInitError;
 
+use self::raft_noise::HideRaftNoise;
 use self::request_context::WithRequest;
 pub use self::request_context::{RequestLogContext, request_span};
 use crate::config::{LogFormat, LogSection, is_log_level};
@@ -31,6 +33,7 @@ pub enum TelemetryError {
 
 /// Starts logging for the whole process.
 pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
+    use tracing_subscriber::layer::SubscriberExt as _;
     use tracing_subscriber::util::SubscriberInitExt as _;
 
     let filter = EnvFilter::try_new(&log.level)?;
@@ -39,14 +42,14 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
         LogFormat::Text => {
             let builder = builder.map_event_format(WithRequest).with_filter_reloading();
             let handle = builder.reload_handle();
-            builder.finish().try_init()?;
+            builder.finish().with(HideRaftNoise).try_init()?;
             set_reload_hook(move |filter| handle.reload(filter).is_ok());
         }
         LogFormat::Json => {
             let builder = builder.json().flatten_event(true).with_span_list(false);
             let builder = builder.map_event_format(WithRequest).with_filter_reloading();
             let handle = builder.reload_handle();
-            builder.finish().try_init()?;
+            builder.finish().with(HideRaftNoise).try_init()?;
             set_reload_hook(move |filter| handle.reload(filter).is_ok());
         }
     }

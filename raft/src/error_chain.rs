@@ -4,8 +4,9 @@ use std::error::Error;
 
 /// Formats an error followed by its immediate source.
 pub(crate) fn with_source(error: &dyn Error) -> String {
-    match error.source() {
-        Some(source) => format!("{error}: {source}"),
-        None => error.to_string(),
-    }
+    error.source().map_or_else(|| error.to_string(), |source| format!("{error}: {source}"))
+}
+
+pub(crate) fn root_cause(error: &dyn Error) -> String {
+    error.source().map_or_else(|| error.to_string(), root_cause)
 }

@@ -71,6 +71,8 @@ pub struct NodeStatus {
     pub version: String,
     /// Whether the member responded within one second.
     pub reachable: bool,
+    /// Why the member is unreachable.
+    pub error: Option<String>,
     /// See [`LocalStatus::stalled`].
     pub stalled: bool,
     /// The latest state digest.

@@ -1,4 +1,4 @@
-//! Restarts the nodes one by one with SIGTERM under load. No login may fail.
+//! Restarts the nodes one by one with SIGTERM under load. No login may fail, and no node may log an error.
 //!
 //! A variant restarts them with a higher format level, so that the cluster temporarily runs two versions.
 //!
@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
@@ -52,6 +52,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     }
     wait::pause(Duration::from_secs(1)).await;
     let leader = cluster.leader(&cluster_client).await?;
+    let logs_before = read_logs(cluster)?;
     let mut order = cluster.ids();
     order.sort_by_key(|id| *id != leader);
     for id in order {
@@ -73,8 +74,19 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         );
     }
     clients.stop().await?;
+    for (log, before) in read_logs(cluster)?.iter().zip(&logs_before) {
+        let added = log.strip_prefix(before).unwrap_or(log);
+        ensure!(
+            !added.contains("ERROR") && !added.contains("openraft"),
+            "a planned restart logged:\n{added}"
+        );
+    }
     let record = cluster.history().record();
     summary.set_outcomes(&record);
     invariant::all_accepted(&record)?;
     invariant::check_all(cluster.history(), &node_clients, rng).await
+}
+
+fn read_logs(cluster: &Cluster) -> std::io::Result<Vec<String>> {
+    cluster.layout().nodes.iter().map(|node| std::fs::read_to_string(&node.log)).collect()
 }

@@ -38,7 +38,9 @@ enum NameKind {
 impl Completion {
     pub(super) async fn run(&self, mut cli: clap::Command, connection: Connection) -> anyhow::Result<()> {
         if let Some(names) = self.names {
-            return self.print(names, Connection { timeout: TIMEOUT_SECONDS, ..connection }).await;
+            return self
+                .print(names, Connection { timeout: TIMEOUT_SECONDS, connect_retry: 0, ..connection })
+                .await;
         }
         let Some(shell) = self.shell else { return Ok(()) };
         let mut script = Vec::new();

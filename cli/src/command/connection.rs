@@ -44,6 +44,9 @@ pub(crate) struct Connection {
     /// Timeout for a request to one node, in seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 10)]
     pub(super) timeout: u64,
+    /// Seconds to keep trying while no node accepts a connection
+    #[arg(long, global = true, env = "TESSERA_CONNECT_RETRY", value_name = "SECONDS", default_value_t = 0)]
+    pub(super) connect_retry: u64,
 }
 
 /// Runs a client command on a single-threaded runtime.
@@ -69,6 +72,7 @@ impl Connection {
             json: false,
             ca,
             timeout: 3,
+            connect_retry: 0,
         }
     }
 
@@ -89,8 +93,10 @@ impl Connection {
         if urls.is_empty() {
             return Err(Self::no_server_error().into());
         }
-        let mut builder =
-            Client::builder().urls(urls.iter().cloned()).timeout(Duration::from_secs(self.timeout));
+        let mut builder = Client::builder()
+            .urls(urls.iter().cloned())
+            .timeout(Duration::from_secs(self.timeout))
+            .connect_retry(Duration::from_secs(self.connect_retry));
         if let Some(key) = &self.api_key {
             builder = builder.api_key(Secret::new(key.as_str()));
         }

@@ -27,7 +27,7 @@ pub(crate) fn command(directory: &Path, args: &[&str]) -> Command {
 ///
 /// `tessera dev` has no option for these settings, but it keeps existing files. To make it write its files and then
 /// exit, this function puts a directory where the first node's log file should be.
-fn prepare(directory: &Path, args: &[&str]) {
+pub(crate) fn prepare(directory: &Path, args: &[&str]) {
     let log = directory.join("node-1/node.log");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&log).unwrap();
     let output = command(directory, args).output().unwrap();

@@ -35,6 +35,7 @@ mod providers;
 mod provision;
 mod realm_aliases;
 mod resolvers;
+mod restarts;
 mod sessions;
 mod sms_and_email;
 mod soak;

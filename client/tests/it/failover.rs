@@ -155,3 +155,28 @@ async fn health_checks_probe_every_node() {
     assert_eq!(summary, [(true, "ok", false), (false, "no leader", false), (false, "", true)]);
     assert_eq!(ready.received()[0].target, "/readyz");
 }
+
+#[tokio::test]
+async fn connect_retry_never_repeats_a_request_that_was_sent() {
+    for answer in [status(503, ""), MockResponse::HangUp] {
+        let server = Server::start(move |_| answer.clone()).await;
+        let client = builder()
+            .url(&server.url)
+            .url(Server::closed_port_url())
+            .connect_retry(TEST_TIMEOUT)
+            .build()
+            .unwrap();
+        let error = client.check(&CheckRequest::user("alice", "755224")).await.unwrap_err();
+        assert!(error.outcome_is_unknown(), "{error}");
+        assert_eq!(server.received().len(), 1);
+    }
+}
+
+#[tokio::test]
+async fn connect_retry_gives_up_after_its_period() {
+    let (period, started) = (Duration::from_millis(600), std::time::Instant::now());
+    let client = builder().url(Server::closed_port_url()).connect_retry(period).build().unwrap();
+    let error = client.check(&CheckRequest::user("alice", "755224")).await.unwrap_err();
+    assert!(matches!(error, ClientError::Connect { .. }), "{error}");
+    assert!(started.elapsed() >= period);
+}

@@ -12,6 +12,8 @@ use tessera_raft::cluster::{MAX_PROMOTION_LAG, Member};
 
 /// How long a voter in the preferred zone must be healthy before it is made leader. Guards against flapping sites.
 const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
+/// How long a surplus voter must be unreachable before it is removed.
+const REMOVE_SURPLUS_AFTER: Duration = Duration::from_secs(30);
 
 /// A member's health as seen by the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,6 +36,8 @@ pub(super) struct ClusterView {
     pub health: BTreeMap<u64, Health>,
     /// The members in the zone specified by `autopilot.leader_zone`.
     pub preferred_leaders: BTreeSet<u64>,
+    /// The members that `cluster.voters_file` does not list.
+    pub surplus: BTreeSet<u64>,
 }
 
 /// The settings that are configured with `tessera config set autopilot.…`.
@@ -244,11 +248,14 @@ impl Planner<'_> {
 
     /// Retires a voter that has been unreachable for too long, if that is safe.
     fn retire_dead(&self) -> Option<Step> {
-        let limit = self.rules.remove_dead_after?;
         if self.view.voters.len() <= self.rules.voters_min {
             return None;
         }
-        let dead = |id: &u64| self.health(*id).unreachable_for.is_some_and(|time| time >= limit);
+        let dead = |id: &u64| {
+            let Some(time) = self.health(*id).unreachable_for else { return false };
+            self.rules.remove_dead_after.is_some_and(|limit| time >= limit)
+                || (self.view.surplus.contains(id) && time >= REMOVE_SURPLUS_AFTER)
+        };
         let candidates = self.view.voters.iter().copied().filter(|id| self.is_member(*id) && dead(id));
         candidates
             .filter(|id| *id != self.view.leader)

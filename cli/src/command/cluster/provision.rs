@@ -79,8 +79,11 @@ struct Invitation {
 impl Provision {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
         let mut machine = Machine::read(self)?;
-        let connection =
-            Connection { timeout: connection.timeout.min(REQUEST_TIMEOUT_SECONDS), ..connection.clone() };
+        let connection = Connection {
+            timeout: connection.timeout.min(REQUEST_TIMEOUT_SECONDS),
+            connect_retry: 0,
+            ..connection.clone()
+        };
         let mut mark = self.mark.as_deref().map(|name| Marker::new(name, machine.sibling_path("founder")));
         let existing_id = machine.saved_id()?;
         if let (Some(_), Some(mark)) = (existing_id, &mark) {

@@ -19,8 +19,9 @@ pub(crate) struct Status {
 }
 
 /// Each column's header, and whether it appears only in wide output.
-const COLUMNS: [(&str, bool); 12] = [
+const COLUMNS: [(&str, bool); 13] = [
     ("ID", false),
+    ("NAME", false),
     ("ROLE", false),
     ("VOTE", false),
     ("TERM", true),
@@ -111,6 +112,7 @@ fn as_json(node: &NodeStatus, zone: Option<&String>) -> Value {
     let id = node.id.parse::<u64>().map_or_else(|_| Value::from(node.id.as_str()), Value::from);
     json!({
         "id": id,
+        "name": node.name(),
         "role": node.role,
         "voter": node.voter,
         "condition": node.condition,
@@ -139,6 +141,7 @@ fn row(node: &NodeStatus) -> Vec<String> {
     let text = |text: &str| if text.is_empty() { "-".to_owned() } else { text.to_owned() };
     vec![
         node.id.clone(),
+        text(node.name().unwrap_or_default()),
         text(&node.role),
         if node.voter { "yes" } else { "no" }.to_owned(),
         number(node.term),
@@ -168,12 +171,14 @@ mod tests {
             last: Some(40),
             reachable: true,
             version: "0.1.0".to_owned(),
+            extra: [("name".to_owned(), json!("otp-1"))].into(),
             ..NodeStatus::default()
         };
         let json = as_json(&node, None);
         let keys: Vec<&str> = json.as_object().unwrap().keys().map(String::as_str).collect();
         let mut expected = [
             "id",
+            "name",
             "role",
             "term",
             "last",
@@ -197,10 +202,13 @@ mod tests {
         keys.sort_unstable();
         assert_eq!(keys, expected);
         assert_eq!((json["id"].as_u64(), json["term"].as_i64()), (Some(2), Some(3)));
-        assert_eq!(row(&node), ["2", "leader", "yes", "3", "40", "-", "-", "-", "0.1.0", "-", "-", "yes"]);
-        assert_eq!(compact_row(row(&node)), ["2", "leader", "yes", "-", "0.1.0", "-", "yes"]);
+        assert_eq!(
+            row(&node),
+            ["2", "otp-1", "leader", "yes", "3", "40", "-", "-", "-", "0.1.0", "-", "-", "yes"]
+        );
+        assert_eq!(compact_row(row(&node)), ["2", "otp-1", "leader", "yes", "-", "0.1.0", "-", "yes"]);
         let offline_node = NodeStatus { reachable: false, ..node };
-        assert_eq!(row(&offline_node)[3..5], ["-", "-"]);
+        assert_eq!(row(&offline_node)[4..6], ["-", "-"]);
     }
 
     #[test]

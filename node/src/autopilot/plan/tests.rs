@@ -42,6 +42,7 @@ fn case(voters: &[u64], learners: &[u64]) -> Case {
             members: all().map(|id| (id, address(id))).collect(),
             health: all().map(|id| (id, healthy)).collect(),
             preferred_leaders: BTreeSet::new(),
+            surplus: BTreeSet::new(),
         },
     }
 }
@@ -256,4 +257,19 @@ fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
     assert_eq!(step(three_voters().dead(3, 1), &[3]), None);
     assert_eq!(step(three_voters().health(3, restarted), &[3]), None);
     assert_eq!(step(case(&[1, 2, 3], &[4]), &[4]), Some(Step::Promote(4)));
+}
+
+#[test]
+fn a_surplus_voter_is_retired_only_if_it_is_gone_and_removal_is_safe() {
+    let step = |mut case: Case| {
+        case.view.surplus = [4, 5].into();
+        next(&case.record, &case.view, &AutopilotSettings { remove_dead_after: None, ..rules() })
+    };
+    let five_voters = || case(&[1, 2, 3, 4, 5], &[]);
+    assert_eq!(step(five_voters().dead(4, 30).dead(5, 30)), Some(Step::Retire(4)));
+    assert_eq!(step(five_voters()), None, "still running");
+    assert_eq!(step(five_voters().dead(4, 29)), None, "may be restarting");
+    assert_eq!(step(five_voters().dead(3, 86_400)), None, "declared");
+    assert_eq!(step(five_voters().dead(2, 1).dead(3, 1).dead(4, 30)), None, "no quorum");
+    assert_eq!(step(case(&[1, 2, 4], &[]).dead(4, 30)), None, "below the minimum");
 }

@@ -13,6 +13,8 @@ use tessera_node::MembershipState;
 #[derive(Serialize, JsonSchema)]
 struct Member {
     id: u64,
+    /// The last known `node.name`, or else the host in `raft_addr` without its domain.
+    name: String,
     /// `null` if the member is unreachable.
     role: Option<String>,
     voter: bool,
@@ -74,6 +76,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         .iter()
         .flat_map(|(node, _)| tessera_node::warnings(node))
         .chain(members.zone_warnings.iter().map(ToString::to_string))
+        .chain(members.voter_warnings())
         .collect();
     let nodes = members.nodes.into_iter().map(|(node, condition)| {
         let (condition, blocker) = match condition {
@@ -83,6 +86,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         };
         Member {
             id: node.id,
+            name: members.names.get(&node.id).cloned().unwrap_or_default(),
             role: node.role.map(|role| format!("{role:?}").to_lowercase()),
             voter: node.voter,
             condition,

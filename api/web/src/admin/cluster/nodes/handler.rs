@@ -87,6 +87,7 @@ impl ClusterView {
         let all = self.members.nodes.iter();
         all.map(|(node, condition)| view::Node {
             id: node.id,
+            name: self.members.name(node.id).to_owned(),
             address: node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest).to_owned(),
             zone: node.zone.clone(),
             is_local: node.id == self.local.node_id,

@@ -43,6 +43,7 @@ pub(crate) struct Menu {
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) id: u64,
+    pub(crate) name: String,
     /// The API address, without the scheme.
     pub(crate) address: String,
     pub(crate) zone: Option<String>,
@@ -107,7 +108,7 @@ impl Node {
                 td {
                     b { (say!(language, "Node {0}", "Knoten {0}", self.id)) }
                     " " span.soft {
-                        (self.address)
+                        (self.name) ", " (self.address)
                         @if let Some(zone) = &self.zone { (language.say(", zone ", ", Zone ")) (zone) }
                         @if self.is_local { (language.say(", this node", ", dieser Knoten")) }
                     }

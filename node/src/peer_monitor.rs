@@ -1,0 +1,74 @@
+//! Polls the other members, publishes voter metrics, and logs once when a peer becomes unreachable or returns.
+//!
+//! The polls also tell every peer this node's current IP address.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use tessera_raft::cluster::NodeStatus;
+
+use crate::node::Node;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// A peer is reported after this many consecutive failed polls, so a quick restart logs nothing.
+const FAILURES_BEFORE_WARNING: u32 = 5;
+
+#[derive(Debug, PartialEq, Eq)]
+enum Change {
+    Unreachable,
+    Recovered,
+}
+
+/// Counts a peer's consecutive failed polls.
+#[derive(Default)]
+struct Failures(u32);
+
+impl Failures {
+    fn record(&mut self, is_reachable: bool) -> Option<Change> {
+        if is_reachable {
+            return (std::mem::take(&mut self.0) >= FAILURES_BEFORE_WARNING).then_some(Change::Recovered);
+        }
+        self.0 = self.0.saturating_add(1);
+        (self.0 == FAILURES_BEFORE_WARNING).then_some(Change::Unreachable)
+    }
+}
+
+pub(crate) async fn run(node: Node) {
+    let mut failures = BTreeMap::<u64, Failures>::new();
+    loop {
+        let members = node.members().await;
+        failures.retain(|id, _| members.names.contains_key(id));
+        for (NodeStatus { id, raft_addr: address, reachable, error, .. }, _) in &members.nodes {
+            let name = members.name(*id);
+            match failures.entry(*id).or_default().record(*reachable) {
+                Some(Change::Unreachable) => {
+                    tracing::warn!(node = id, name, address, error, "a peer is unreachable");
+                }
+                Some(Change::Recovered) => tracing::info!(node = id, name, "a peer is reachable again"),
+                None => {}
+            }
+        }
+        let unreachable = members.nodes.iter().filter(|(member, _)| member.voter && !member.reachable);
+        node.metrics().unreachable_voters.set(unreachable.count().try_into().unwrap_or(i64::MAX));
+        node.metrics().missing_voters.set(members.missing_voters.len().try_into().unwrap_or(i64::MAX));
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_outage_is_reported_once_and_a_short_one_never() {
+        let changes = |polls: &str| {
+            let mut failures = Failures::default();
+            polls.chars().filter_map(|poll| failures.record(poll == '+')).collect::<Vec<_>>()
+        };
+        assert_eq!(changes("+----+----+"), []);
+        assert_eq!(
+            changes("------------++-----"),
+            [Change::Unreachable, Change::Recovered, Change::Unreachable]
+        );
+    }
+}
