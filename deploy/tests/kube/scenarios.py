@@ -103,7 +103,13 @@ def scaling(release):
     with release.logins("3 to 5, and a rollback to 3"):
         release.follow("scale-up")
         grown = release.wait_for_voters(5)
-        release.follow("rollback")
+        if release.helm == 4:
+            scale_by_hand(release, 4, 5)
+            release.wait_for_voters(5)
+            assert "conflict with" in release.follow("rollback", fails=True)
+            release.shell("helm rollback otp 1 -n login --force-conflicts --wait")
+        else:
+            release.follow("rollback")
         assert release.wait_for_voters(3) == voters
     with release.logins("3 to 5 on used volumes, an interrupted scale-down, and 5 to 3"):
         release.follow("scale-up")
@@ -115,9 +121,7 @@ def scaling(release):
         assert release.wait_for_voters(3) == voters
     assert release.pod_ids() == pods, "pods were restarted"
     with release.logins("kubectl scale, rejected scale-downs, and 3 to 1"):
-        for replicas in (2, 3):
-            release.kubectl(f"scale statefulset otp --replicas={replicas}")
-            release.wait_for_pods(replicas)
+        scale_by_hand(release, 2, 3)
         assert "no nodes removed" in release.upgrade("--set replicas=1,persistence.size=9Gi", fails=True)
         if release.helm == 4:
             error = release.upgrade("--set replicas=1", fails=True)
@@ -125,6 +129,13 @@ def scaling(release):
         assert release.wait_for_voters(3) == voters
         release.upgrade("--set replicas=1 --wait")
         assert release.wait_for_voters(1) == {"otp-0": voters["otp-0"]}
+
+
+def scale_by_hand(release, *sizes):
+    """Makes kubectl the owner of the `replicas` field."""
+    for replicas in sizes:
+        release.kubectl(f"scale statefulset otp --replicas={replicas}")
+        release.wait_for_pods(replicas)
 
 
 def interrupt_scale_down(release):
