@@ -3,6 +3,7 @@
 import json
 import re
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from kube import faults, manual
 from kube.release import is_ready, wait_for
@@ -46,7 +47,19 @@ def install(release):
         release.follow("password")
         release.admin_secret = "otp-credentials"
         release.sign_in()
-        release.shell("helm test otp -n login")
+        check_helm_test_retries(release)
+
+
+def check_helm_test_retries(release):
+    """`helm test` passes once a missing node is back."""
+    release.kubectl("delete pod otp-test")
+    scale_by_hand(release, 2)
+    restarts = "get pod otp-test --ignore-not-found -o jsonpath='{.status.containerStatuses[0].restartCount}'"
+    with ThreadPoolExecutor() as executor:
+        test = executor.submit(release.shell, "helm test otp -n login")
+        wait_for("a failed attempt", lambda: int(release.kubectl(restarts) or 0))
+        scale_by_hand(release, 3)
+    test.result()
 
 
 def check_radius(release):

@@ -186,10 +186,10 @@ secret:
 
 {{/*
 A pod that runs one command as the administrator. Takes a dict with `root`, `command`, `mounts` and `volumes`; set `early`
-if the pod may run before the CA exists.
+if the pod may run before the CA exists. `restartPolicy` is optional.
 */}}
 {{- define "tessera.job" -}}
-restartPolicy: Never
+restartPolicy: {{ default "Never" .restartPolicy }}
 automountServiceAccountToken: false
 enableServiceLinks: false
 {{- with .root.Values.image.pullSecrets }}

@@ -10,4 +10,6 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  {{- include "tessera.job" (dict "root" . "command" (list "cluster" "compare")) | nindent 2 }}
+  # Retry, because followers that started together may not reach each other until the DNS cache expires.
+  activeDeadlineSeconds: 120
+  {{- include "tessera.job" (dict "root" . "command" (list "cluster" "compare") "restartPolicy" "OnFailure") | nindent 2 }}
