@@ -72,7 +72,7 @@ struct SyncState {
     readings: VecDeque<Reading>,
     /// The other members' wall clocks.
     wall_clocks: BTreeMap<NodeId, Reading>,
-    /// When the difference from the median first exceeded [`STEP_MS`]. `None` while it is within that limit.
+    /// When the difference from the median first exceeded [`STEP_THRESHOLD_MS`]. `None` while it is within that limit.
     skewed_since: Option<i64>,
     /// When the first leader started waiting for a tie-breaking clock.
     tied_since: Option<i64>,

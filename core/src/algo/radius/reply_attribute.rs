@@ -180,9 +180,10 @@ impl ReplyAttribute {
     fn with_tag(self, mut value: Vec<u8>) -> Result<Vec<u8>, String> {
         match (self.occurs, self.data_type, value.first_mut()) {
             (Occurs::PerTag, DataType::Integer, Some(first)) if self.tag > 0 => {
-                if std::mem::replace(first, self.tag) != 0 {
+                if *first != 0 {
                     return Err("a number of at most 24 bits".to_owned());
                 }
+                *first = self.tag;
             }
             (Occurs::PerTag, DataType::Text, _) if self.tag > 0 => value.insert(0, self.tag),
             _ => {}
