@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Number, Secret, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, Number, Secret, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::cluster::node_registry::InviteNode;
@@ -86,8 +86,10 @@ pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
     }))
 }
 
-pub(crate) const INFO: Doc =
-    Doc::new("Returns the CA certificate that setup tokens pin.", &[value::<SetupInfo<'static>>()]);
+pub(crate) const INFO: Doc = Doc::new(
+    "Returns the CA certificate that setup tokens pin.",
+    &[value::<SetupInfo<'static>>(), Content::Failure],
+);
 
 pub(crate) async fn info(call: Call) -> Result<Reply, Failure> {
     let config = call.shared.node.config();
@@ -96,12 +98,14 @@ pub(crate) async fn info(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(SetupInfo { cluster: &config.cluster.id, ca: &ca.certificate_pem, radius_port }))
 }
 
-pub(crate) const REDEEM: Doc =
-    Doc::new("Exchanges a setup token for the cluster's keys, once.", &[value::<SetupKeys<'static>>()])
-        .takes(&[&[
-            required("secret", Secret, "the part of the setup token before the dot"),
-            required("address", Text, "the new node's cluster address"),
-        ]]);
+pub(crate) const REDEEM: Doc = Doc::new(
+    "Exchanges a setup token for the cluster's keys, once.",
+    &[value::<SetupKeys<'static>>(), Content::Failure],
+)
+.takes(&[&[
+    required("secret", Secret, "the part of the setup token before the dot"),
+    required("address", Text, "the new node's cluster address"),
+]]);
 
 pub(crate) async fn redeem(mut call: Call) -> Result<Reply, Failure> {
     let token = call.params.take_secret("secret").ok_or(Refusal::MissingParameter("secret"))?;
