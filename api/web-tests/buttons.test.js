@@ -159,7 +159,7 @@ test("create and remove an administrator and an API key", async () => {
   await admin.expectText("eve deleted");
   await openAndPress("/manage/keys", "New key");
   await admin.fill(/^Name$/, "backup");
-  await page.getByLabel(/backup/i).and(page.getByRole("checkbox")).first().check();
+  await page.getByLabel(/cluster/i).and(page.getByRole("checkbox")).check();
   await admin.press("Create key");
   const key = (await page.locator(".secret, .command").first().innerText()).trim();
   const fetchWithKey = (path) => fetch(cluster.nodes[1].http + path, { headers: { Authorization: `Bearer ${key}` } });
