@@ -12,7 +12,7 @@ use http::{Request, StatusCode};
 use serde_json::Value;
 
 use crate::server::{Admin, Server, TEST_TIMEOUT, TestResponse};
-use crate::tools::{python, require};
+use crate::tools::{python, require_program};
 
 /// An address outside all private networks (RFC 5737).
 const EXTERNAL_IP: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
@@ -20,8 +20,8 @@ const EXTERNAL_IP: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
 /// Metric families that have samples only in a multi-node cluster, with their labels.
 const MULTI_NODE_ONLY: [(&str, &[&str]); 1] = [("tessera_raft_follower_lag_entries", &["node"])];
 
-const BEGIN: &str = "<!-- metrics: written by the test `api/tests/it/metrics.rs` -->\n";
-const END: &str = "<!-- end of metrics -->";
+const BEGIN_MARKER: &str = "<!-- metrics: written by the test `api/tests/it/metrics.rs` -->\n";
+const END_MARKER: &str = "<!-- end of metrics -->";
 
 /// A metric parsed from `/metrics`.
 #[derive(Debug, Default)]
@@ -31,12 +31,12 @@ struct Family {
     labels: BTreeSet<String>,
 }
 
-fn root() -> PathBuf {
+fn workspace_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
 }
 
 fn read(path: &str) -> String {
-    std::fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+    std::fs::read_to_string(workspace_root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
 /// Reads the Prometheus text format.
@@ -83,7 +83,7 @@ async fn key(admin: &Admin<'_>, scope: &str) -> String {
     new["key"].as_str().unwrap().to_owned()
 }
 
-async fn read_with_key(server: &Server, key: &str) -> TestResponse {
+async fn read_metrics_with_key(server: &Server, key: &str) -> TestResponse {
     let request = Request::get("/metrics").header(AUTHORIZATION, format!("Bearer {key}"));
     server.send_from(EXTERNAL_IP, request.body(Body::empty()).unwrap()).await
 }
@@ -112,14 +112,15 @@ async fn metrics_require_an_allowed_address_or_key() {
         (key(&admin, "admin").await, StatusCode::FORBIDDEN),
         ("tsk.nobody.x".to_owned(), StatusCode::UNAUTHORIZED),
     ] {
-        assert_eq!(read_with_key(&server, &key).await.status, status, "{key}");
+        assert_eq!(read_metrics_with_key(&server, &key).await.status, status, "{key}");
     }
 }
 
-/// Updated shortly after the reply, so it is excluded from comparisons.
-const LAGGING_METRIC: &str = "tessera_raft_history_complete_rows";
-/// Sizes are rounded to this step at random thresholds. Free disk space also depends on other processes.
-const STEP: u64 = 65_536;
+/// Background tasks update these metrics at any time, so they are excluded from comparisons.
+const BACKGROUND_METRICS: [&str; 2] = ["tessera_raft_history_complete_rows", "tessera_node_certificate_days"];
+/// Sizes are rounded to a multiple of this value, using a random rounding threshold. Free disk space also depends on
+/// other processes.
+const SIZE_ROUNDING_STEP: u64 = 65_536;
 
 /// Waits until the Raft metrics show the latest log index. They are updated only after the reply is sent.
 async fn wait_for_raft_metrics(server: &Server) {
@@ -147,8 +148,12 @@ async fn metric_deltas(server: &Server, form: &str) -> BTreeMap<String, String> 
             text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.rsplit_once(' '))
         {
             if name.ends_with("_bytes") || name.ends_with("_bytes_total") {
-                assert_eq!(value.parse::<u64>().unwrap() % STEP, 0, "{name} shows the size of a login");
-            } else if !name.contains("_seconds") && name != LAGGING_METRIC {
+                assert_eq!(
+                    value.parse::<u64>().unwrap() % SIZE_ROUNDING_STEP,
+                    0,
+                    "{name} shows the size of a login"
+                );
+            } else if !name.contains("_seconds") && !BACKGROUND_METRICS.contains(&name) {
                 samples.insert(name.to_owned(), value.to_owned());
             }
         }
@@ -184,12 +189,12 @@ async fn metrics_do_not_distinguish_failed_logins() {
     }
 }
 
-async fn families() -> BTreeMap<String, Family> {
+async fn metric_families() -> BTreeMap<String, Family> {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=755224").await;
-    let mut families = parse(&read_with_key(&server, &key(&admin, "monitoring").await).await.text());
+    let mut families = parse(&read_metrics_with_key(&server, &key(&admin, "monitoring").await).await.text());
     for (name, labels) in MULTI_NODE_ONLY {
         let family = families.get_mut(name).unwrap();
         assert!(family.labels.is_empty(), "{name} has samples; remove it from MULTI_NODE_ONLY");
@@ -220,7 +225,7 @@ fn metric_names(expression: &str) -> BTreeSet<&str> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn metric_names_are_valid_and_documented() {
-    let families = families().await;
+    let families = metric_families().await;
     for (name, family) in &families {
         assert!(name.starts_with("tessera_"), "{name}");
         assert_eq!(name.ends_with("_total"), family.kind == "counter", "{name} is a {}", family.kind);
@@ -230,12 +235,16 @@ async fn metric_names_are_valid_and_documented() {
         }
     }
     let page = read("docs/monitoring.md");
-    let (before, rest) = page.split_once(BEGIN).expect("the page should have the table's start marker");
-    let (old, after) = rest.split_once(END).expect("the page should have the table's end marker");
+    let (before, rest) =
+        page.split_once(BEGIN_MARKER).expect("the page should have the table's start marker");
+    let (old, after) = rest.split_once(END_MARKER).expect("the page should have the table's end marker");
     let new = table(&families);
     if old != new && std::env::var_os("TESSERA_UPDATE_DOCS").is_some() {
-        std::fs::write(root().join("docs/monitoring.md"), format!("{before}{BEGIN}{new}{END}{after}"))
-            .unwrap();
+        std::fs::write(
+            workspace_root().join("docs/monitoring.md"),
+            format!("{before}{BEGIN_MARKER}{new}{END_MARKER}{after}"),
+        )
+        .unwrap();
         return;
     }
     assert_eq!(old, new, "docs/monitoring.md is stale: run this test with TESSERA_UPDATE_DOCS=1");
@@ -243,7 +252,7 @@ async fn metric_names_are_valid_and_documented() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn dashboard_and_alerts_use_metrics_that_exist() {
-    let families = families().await;
+    let families = metric_families().await;
     let exists = |name: &str| families.contains_key(name);
     let check = |location: &str, expression: &str| {
         for name in metric_names(expression) {
@@ -305,9 +314,9 @@ fn alert_rules_are_complete() {
 #[test]
 #[ignore = "servers: needs Python with PyYAML"]
 fn prometheus_files_are_valid_yaml() {
-    require(python(), &["-c", "import yaml"]);
+    require_program(python(), &["-c", "import yaml"]);
     for file in ["alerts.yml", "prometheus.example.yml"] {
-        let path = root().join("deploy/monitoring").join(file);
+        let path = workspace_root().join("deploy/monitoring").join(file);
         let program = "import sys, yaml; yaml.safe_load(open(sys.argv[1]))";
         let status = Command::new(python()).args(["-c", program]).arg(&path).status().unwrap();
         assert!(status.success(), "{file} is not YAML");
